@@ -94,7 +94,7 @@ public final class AccessControl {
         if (jwt != null && !jwt.warning().isEmpty()) {
             LOG.warn("{}", jwt.warning());
         }
-        look();
+        reload();
     }
 
     /** An instance that allows everybody everything. */
@@ -114,7 +114,7 @@ public final class AccessControl {
     /**
      * Reloads tokens and keys if they have changed. A failure changes nothing, and the next call tries again. Blocks.
      */
-    public void look() {
+    public void reload() {
         tokensFile.ifChanged(this::takeTokens);
         JwtOptions options = jwt;
         if (options != null) {
@@ -158,7 +158,7 @@ public final class AccessControl {
         return open ? everybody : new Caller(this, token);
     }
 
-    boolean holds(Grant grant) {
+    boolean isCurrent(Grant grant) {
         return grant.source() == known && (grant.untilMs() == Tokens.NEVER || clock.wallMs() < grant.untilMs());
     }
 
@@ -178,7 +178,7 @@ public final class AccessControl {
         try {
             return issuer != null && JwtKeys.looksLikeOne(token) ? issuer.find(token, now) : refused(UNKNOWN, now);
         } catch (JwtKeys.RefusedException e) {
-            note(e.refusal);
+            logRefusal(e.refusal);
             return refused(e.refusal.reason, now);
         }
     }
@@ -191,9 +191,9 @@ public final class AccessControl {
      * Logs a refusal, each reason at most once a minute, because anybody can cause one. Requests the issuer's keys
      * again if new ones might help.
      */
-    private void note(JwtKeys.Refusal refusal) {
+    private void logRefusal(JwtKeys.Refusal refusal) {
         if (download != null && refusal.asksForKeys()) {
-            download.hurry();
+            download.requestSoon();
         }
         Long minute = TimeUnit.NANOSECONDS.toMinutes(clock.monotonicNs());
         if (!minute.equals(logged.put(refusal, minute))) {

@@ -23,7 +23,7 @@ public final class Caller {
     }
 
     private AccessControl.Grant grant() {
-        if (!access.holds(grant)) {
+        if (!access.isCurrent(grant)) {
             grant = access.grant(token);
         }
         return grant;
@@ -44,7 +44,7 @@ public final class Caller {
      *
      * @throws Problem {@link Problem.Kind#UNAUTHORIZED}
      */
-    public void mustBeKnown() {
+    public void requireKnown() {
         var unused = rights();
     }
 
@@ -98,7 +98,7 @@ public final class Caller {
      * @throws Problem {@link Problem.Kind#UNAUTHORIZED} without a valid token, {@link Problem.Kind#NOT_FOUND} for a
      *     stream that the client may not read, {@link Problem.Kind#FORBIDDEN} for everything else
      */
-    public void must(Right right, StreamName name) {
+    public void require(Right right, StreamName name) {
         Rights rights = rights();
         if (right == Right.READ) {
             if (!rights.mayRead(name)) {
@@ -121,12 +121,12 @@ public final class Caller {
                         "this needs a token with the right 'admin', or 'manage' for stream '" + name.value() + "'");
             }
         } else {
-            must(right);
+            require(right);
         }
     }
 
     /** Checks a right that concerns the whole server. */
-    public void must(Right right) {
+    public void require(Right right) {
         Rights rights = rights();
         if (right == Right.METRICS ? !rights.maySeeMetrics() : !rights.admin()) {
             throw new Problem(

@@ -24,21 +24,21 @@ public final class ChangedText {
     }
 
     private final String name;
-    private final String kept;
+    private final String afterFailure;
     private final Source source;
     /** Hash of the text that was applied last. */
-    private String taken = "";
+    private String appliedHash = "";
 
     /** See {@link #trouble()}. Read by any thread. */
     private volatile String trouble = "";
 
     /**
      * @param name the setting and its file or URL, for messages
-     * @param kept says what stays in force after a failure
+     * @param afterFailure says what stays in force after a failure
      */
-    ChangedText(String name, String kept, Source source) {
+    ChangedText(String name, String afterFailure, Source source) {
         this.name = name;
-        this.kept = kept;
+        this.afterFailure = afterFailure;
         this.source = source;
     }
 
@@ -84,16 +84,16 @@ public final class ChangedText {
                 return false;
             }
             String hash = Tokens.hash(text);
-            boolean changed = !hash.equals(taken);
+            boolean changed = !hash.equals(appliedHash);
             if (changed) {
                 then.accept(text);
-                taken = hash;
+                appliedHash = hash;
             }
             trouble = "";
             return changed;
         } catch (IOException | RuntimeException e) {
             String now = name + " can't be used: " + (e.getMessage() == null ? e : e.getMessage())
-                    + (taken.isEmpty() ? "" : "; " + kept);
+                    + (appliedHash.isEmpty() ? "" : "; " + afterFailure);
             if (!now.equals(trouble)) {
                 LOG.error("{}", now);
             }

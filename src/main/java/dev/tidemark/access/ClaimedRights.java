@@ -70,13 +70,14 @@ final class ClaimedRights {
     }
 
     private static @Nullable Rights ofScopes(List<String> all, String prefix, boolean manages) {
-        List<String> ours =
-                behind(prefix, all).stream().flatMap(ClaimedRights::single).toList();
+        List<String> ours = withoutPrefix(prefix, all).stream()
+                .flatMap(ClaimedRights::single)
+                .toList();
         Rights rights = new Rights(
-                behind("read:", ours),
-                behind("write:", ours),
-                behind("consume:", ours),
-                manages ? behind("manage:", ours) : List.of(),
+                withoutPrefix("read:", ours),
+                withoutPrefix("write:", ours),
+                withoutPrefix("consume:", ours),
+                manages ? withoutPrefix("manage:", ours) : List.of(),
                 ours.contains("admin"),
                 ours.contains("metrics"));
         return rights.isEmpty() ? null : rights;
@@ -88,7 +89,7 @@ final class ClaimedRights {
                 : Stream.of(scope);
     }
 
-    private static List<String> behind(String prefix, List<String> scopes) {
+    private static List<String> withoutPrefix(String prefix, List<String> scopes) {
         return scopes.stream()
                 .filter(scope -> scope.startsWith(prefix))
                 .map(scope -> scope.substring(prefix.length()))

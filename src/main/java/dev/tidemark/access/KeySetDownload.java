@@ -42,7 +42,7 @@ final class KeySetDownload implements ChangedText.Source {
     /** True if the next download shouldn't wait for the regular interval. Written by any thread. */
     private volatile boolean wanted;
 
-    private record Download(CompletableFuture<HttpResponse<Void>> answer, ByteArrayOutputStream body) {}
+    private record Download(CompletableFuture<HttpResponse<Void>> response, ByteArrayOutputStream body) {}
 
     KeySetDownload(URI url, Clock clock) {
         this.url = url;
@@ -50,7 +50,7 @@ final class KeySetDownload implements ChangedText.Source {
     }
 
     /** Asks for a download as soon as one is allowed. Any thread; never blocks. */
-    void hurry() {
+    void requestSoon() {
         wanted = true;
     }
 
@@ -68,7 +68,7 @@ final class KeySetDownload implements ChangedText.Source {
             }
             return null;
         }
-        if (!download.answer.isDone() && seconds < TIMEOUT_SECONDS) {
+        if (!download.response.isDone() && seconds < TIMEOUT_SECONDS) {
             return null;
         }
         running = null;
@@ -93,7 +93,7 @@ final class KeySetDownload implements ChangedText.Source {
     private String finish(Download download, int waitSeconds) throws IOException {
         String reason;
         try {
-            int status = download.answer.get(waitSeconds, TimeUnit.SECONDS).statusCode();
+            int status = download.response.get(waitSeconds, TimeUnit.SECONDS).statusCode();
             if (status == 200) {
                 return download.body.toString(StandardCharsets.UTF_8);
             }
@@ -108,8 +108,8 @@ final class KeySetDownload implements ChangedText.Source {
             Thread.currentThread().interrupt();
             reason = "the download was interrupted";
         }
-        download.answer.cancel(true);
-        hurry();
+        download.response.cancel(true);
+        requestSoon();
         throw new IOException(reason);
     }
 

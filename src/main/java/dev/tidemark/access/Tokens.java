@@ -200,7 +200,7 @@ final class Tokens {
         if (isAbsent(value)) {
             return NEVER;
         }
-        String doubt = TimeText.doubt(plain(value));
+        String doubt = TimeText.warning(plain(value));
         if (doubt != null) {
             throw new IllegalArgumentException("expires: " + doubt);
         }

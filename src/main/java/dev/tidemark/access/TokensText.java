@@ -118,7 +118,7 @@ final class TokensText {
             spans.add(
                     inBraces
                             ? new Span(name.getValue(), from, to, value, "")
-                            : new Span(name.getValue(), lineStart(from), behindContent(from, to), value, ""));
+                            : new Span(name.getValue(), lineStart(from), contentEnd(from, to), value, ""));
         }
         brace = inBraces ? indexOf(root.getEndMark().getIndex() - 1) : -1;
         return true;
@@ -139,7 +139,7 @@ final class TokensText {
     }
 
     /** The end of the last line that is no comment and not blank. */
-    private int behindContent(int from, int to) {
+    private int contentEnd(int from, int to) {
         int end = from;
         for (Matcher line = LINE.matcher(text).region(from, to); line.find(); ) {
             end = NO_CONTENT.matcher(line.group()).lookingAt() ? end : line.end();
@@ -178,7 +178,7 @@ final class TokensText {
                 continue;
             }
             if (open != null) {
-                spans.add(alone(open.group(2), from, behindContent(from, line.start()), fromLine));
+                spans.add(alone(open.group(2), from, contentEnd(from, line.start()), fromLine));
             }
             open = begins ? name : null;
             from = line.start() + (words.startsWith("\uFEFF") ? 1 : 0);
@@ -188,7 +188,7 @@ final class TokensText {
             }
         }
         if (open != null) {
-            spans.add(alone(open.group(2), from, behindContent(from, text.length()), fromLine));
+            spans.add(alone(open.group(2), from, contentEnd(from, text.length()), fromLine));
         }
     }
 

@@ -3,8 +3,8 @@ package dev.tidemark.adopt;
 import dev.tidemark.livelog.SourceLink;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import io.vertx.core.VerticleBase;
 import java.util.List;
@@ -29,10 +29,10 @@ public final class AdoptVerticle extends VerticleBase {
      */
     public record Ports(
             SourceLink.Connector connector,
-            TakeIn takeIn,
+            AdoptedWriter takeIn,
             History history,
-            KeyFinder.Found found,
-            LeftKeys left,
+            KeyFinder.Listener found,
+            IgnoredKeys left,
             SafeMark safe,
             Clock clock,
             String ownPrefix,

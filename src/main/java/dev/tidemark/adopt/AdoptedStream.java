@@ -6,9 +6,9 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.livelog.SourceEntry;
-import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.AdoptedKeyState;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -32,13 +32,13 @@ final class AdoptedStream {
     Adoption adoption;
     /** The position up to which the key was read; null before the stream was opened. */
     @Nullable
-    Place place;
+    ReadPosition readPosition;
 
     Progress progress = Progress.NONE;
 
     /** Stores the key's state; null before the stream was opened. */
     @Nullable
-    Notes notes;
+    KeyStateWriter stateWriter;
 
     final Origin origin;
 
@@ -59,11 +59,11 @@ final class AdoptedStream {
     Backlog backlog = new Backlog();
 
     /** True if the next poll has to be a full one. */
-    boolean asksForAll = true;
+    boolean needsFullPoll = true;
     /** Number of polls since the last full one. */
     int shortPolls;
     /** Monotonic time of the last full poll. */
-    long lookedNs;
+    long fullPollNs;
 
     boolean polling;
     /** True if the key changed while it was being polled. */
@@ -72,7 +72,7 @@ final class AdoptedStream {
     boolean stopped;
 
     /** True if there was no such stream at the last poll. */
-    boolean away;
+    boolean isKeyAbsent;
 
     boolean removed;
     /** The callers that wait for the end of a poll which began after their request. */
@@ -87,7 +87,7 @@ final class AdoptedStream {
     /** Monotonic time of the last fold. */
     long foldedNs;
 
-    final AdoptionFigures figures = new AdoptionFigures();
+    final AdoptionMetrics metrics = new AdoptionMetrics();
 
     private int pageEntries = FIRST_ENTRIES;
     private int entryBytes = 1;
@@ -100,21 +100,21 @@ final class AdoptedStream {
     }
 
     /** Initializes the state from the end of the opened stream, and returns the position at which reading continues. */
-    Place opened(TakeIn.Opened end, Notes its) {
-        TakeIn.Entry newest = end.newest();
-        KeyNote note = end.note();
+    ReadPosition opened(AdoptedWriter.Opened end, KeyStateWriter its) {
+        AdoptedWriter.Entry newest = end.newest();
+        AdoptedKeyState note = end.note();
         unseen = newest == null && note == null;
         inherited = !end.isNew() && end.afterKill();
         inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
         // The kill came after a fold, and before the key's state was stored.
         inDoubt |= inherited && note != null && !note.isCopy() && note.isOvertakenBy(end.reached());
-        Place opened = unseen ? origin.start() : Place.behind(newest);
+        ReadPosition opened = unseen ? origin.start() : ReadPosition.after(newest);
         if (note != null && newest == null) {
-            opened = Place.behind(null, note.began());
-            figures.trimmedBefore = EntryCount.isKnownThrough(note.began()) ? note.began() : -1;
+            opened = ReadPosition.after(null, note.began());
+            metrics.trimmedBefore = EntryCount.isKnownThrough(note.began()) ? note.began() : -1;
         }
-        place = opened;
-        notes = its;
+        readPosition = opened;
+        stateWriter = its;
         progress = new Progress(
                         end.reached(),
                         newest == null ? 0 : newest.ordinal(),
@@ -130,8 +130,8 @@ final class AdoptedStream {
     void archived(Position through) {
         watermark = Position.max(watermark, through);
         backlog.archived(through);
-        if (notes != null) {
-            notes.archived(through);
+        if (stateWriter != null) {
+            stateWriter.archived(through);
         }
     }
 
@@ -141,30 +141,30 @@ final class AdoptedStream {
     }
 
     /** Flushes the key's state, and ends its writing. */
-    Future<Void> finishNotes() {
-        Notes last = notes;
+    Future<Void> finishStateWrites() {
+        KeyStateWriter last = stateWriter;
         return last == null ? Future.succeededFuture() : last.flush().onComplete(written -> last.end());
     }
 
     /** Completes the callers that wait for a poll, with true if all entries were read. */
-    void answer(boolean isTakenIn) {
+    void completeWaiters(boolean isTakenIn) {
         List<Promise<Boolean>> asked = List.copyOf(awaiting);
         awaiting.clear();
         asked.forEach(one -> one.complete(isTakenIn));
     }
 
     /** Ends the writing of the key's state, because the stream is deleted or renamed. */
-    void endNotes() {
-        if (notes != null) {
-            notes.end();
+    void endStateWrites() {
+        if (stateWriter != null) {
+            stateWriter.end();
         }
     }
 
-    void startedAnew(LiveStream next, Notes its) {
-        endNotes();
+    void startedAnew(LiveStream next, KeyStateWriter its) {
+        endStateWrites();
         stream = next;
-        notes = its;
-        place = Place.ANEW;
+        stateWriter = its;
+        readPosition = ReadPosition.ANEW;
         progress = Progress.NONE;
         tooLarge.clear();
         showTooLarge();
@@ -173,7 +173,7 @@ final class AdoptedStream {
         watermark = Position.ZERO;
         backlog = new Backlog();
         grouped = false;
-        asksForAll = true;
+        needsFullPoll = true;
     }
 
     /** Name of our consumer group. Another incarnation of the stream has another one. */
@@ -200,8 +200,8 @@ final class AdoptedStream {
 
     /** Publishes the first entry that is too large in the stream's status. */
     void showTooLarge() {
-        figures.tooLarge = tooLarge.isEmpty() ? Position.ZERO : tooLarge.first();
-        figures.show();
+        metrics.tooLarge = tooLarge.isEmpty() ? Position.ZERO : tooLarge.first();
+        metrics.publish();
     }
 
     /** Number of entries to ask for, the anchor included. */

@@ -8,9 +8,9 @@ import dev.tidemark.livelog.SourceGroups;
 import dev.tidemark.livelog.SourceLink;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -36,7 +36,7 @@ public final class Adopter implements SourceLink.Listener {
     private static final long ACTIVE_MS = 50;
 
     private static final long QUIET_MS = 5_000;
-    private static final long BEAT_MS = 10_000;
+    private static final long TICK_MS = 10_000;
     /** Longest time between a short poll and the next full one. */
     private static final long FULL_NS = 60_000_000_000L;
 
@@ -45,7 +45,7 @@ public final class Adopter implements SourceLink.Listener {
     private final Clock clock;
     private final EventLoop loop;
     private final PollQueue queue;
-    private final Trims trims;
+    private final KeyTrimmer trims;
 
     /** By key. Changed only on the loop. */
     private final Map<String, AdoptedStream> byKey = new ConcurrentHashMap<>();
@@ -60,7 +60,7 @@ public final class Adopter implements SourceLink.Listener {
     private boolean wanted;
 
     private @Nullable SourceLink link;
-    private String away = "Redis isn't connected yet";
+    private String unreachableReason = "Redis isn't connected yet";
     private long reconnectMs = RECONNECT_MS_MIN;
     private int underWay;
     private boolean pumping;
@@ -73,7 +73,7 @@ public final class Adopter implements SourceLink.Listener {
      */
     public Adopter(
             SourceLink.Connector connector,
-            TakeIn takeIn,
+            AdoptedWriter takeIn,
             History history,
             SafeMark safe,
             Clock clock,
@@ -84,7 +84,7 @@ public final class Adopter implements SourceLink.Listener {
         this.clock = clock;
         this.loop = loop;
         this.queue = new PollQueue(clock, loop, this::pump);
-        this.trims = new Trims(safe, clock);
+        this.trims = new KeyTrimmer(safe, clock);
     }
 
     // ---- any thread ----
@@ -96,7 +96,7 @@ public final class Adopter implements SourceLink.Listener {
 
     /** Starts the adopter. It connects once there is a rule or an adopted stream, and keeps retrying from then on. */
     public void start() {
-        loop.schedule(BEAT_MS, this::beat);
+        loop.schedule(TICK_MS, this::tick);
         if (finder != null) {
             wanted = true;
             connect();
@@ -108,7 +108,7 @@ public final class Adopter implements SourceLink.Listener {
         Promise<Void> ended = Promise.promise();
         loop.post(() -> {
             stopped = true;
-            queue.rest();
+            queue.cancelTimer();
             SourceLink open = link;
             link = null;
             if (finder != null) {
@@ -117,7 +117,9 @@ public final class Adopter implements SourceLink.Listener {
             if (open != null) {
                 open.close();
             }
-            Future.join(byKey.values().stream().map(AdoptedStream::finishNotes).toList())
+            Future.join(byKey.values().stream()
+                            .map(AdoptedStream::finishStateWrites)
+                            .toList())
                     .onComplete(noted -> ended.complete());
         });
         return ended.future();
@@ -141,7 +143,7 @@ public final class Adopter implements SourceLink.Listener {
             byId.put(stream.id(), added);
             added.foldedNs = clock.monotonicNs();
             if (link == null) {
-                added.figures.is(State.AWAY, away);
+                added.metrics.is(State.AWAY, unreachableReason);
             }
             queue.add(added);
             pump();
@@ -173,7 +175,7 @@ public final class Adopter implements SourceLink.Listener {
             }
             SourceLink open = link;
             Future<Void> removed =
-                    open == null ? Future.failedFuture(away) : open.removeGroup(known.key, known.group());
+                    open == null ? Future.failedFuture(unreachableReason) : open.removeGroup(known.key, known.group());
             removed.recover(error -> Future.failedFuture(new IllegalStateException(
                             "the consumer group " + known.group() + " is left in " + known.key + ": "
                                     + error.getMessage(),
@@ -185,8 +187,8 @@ public final class Adopter implements SourceLink.Listener {
 
     private void drop(AdoptedStream stream) {
         stream.removed = true;
-        stream.endNotes();
-        stream.answer(false);
+        stream.endStateWrites();
+        stream.completeWaiters(false);
         byId.remove(stream.stream.id(), stream);
         queue.remove(stream);
         trims.forget(stream);
@@ -247,7 +249,7 @@ public final class Adopter implements SourceLink.Listener {
             AdoptedStream known = byId.get(stream.id());
             SourceLink open = link;
             (known == null || open == null
-                            ? Future.<SourceGroups>failedFuture(away)
+                            ? Future.<SourceGroups>failedFuture(unreachableReason)
                             : open.groups(known.key).map(all -> all.without(known.group())))
                     .onComplete(found);
         });
@@ -257,7 +259,7 @@ public final class Adopter implements SourceLink.Listener {
     /** The state of an adopted stream; {@link AdoptionStatus#NONE} if this source has no such stream. */
     public AdoptionStatus status(LiveStream stream) {
         AdoptedStream known = byId.get(stream.id());
-        return known == null ? AdoptionStatus.NONE : known.figures.shown();
+        return known == null ? AdoptionStatus.NONE : known.metrics.shown();
     }
 
     /** True if a stream has adopted this key. */
@@ -303,7 +305,7 @@ public final class Adopter implements SourceLink.Listener {
         }
         connector
                 .connect(this, finder == null ? List.of() : finder.prefixes())
-                .onFailure(error -> isAway(String.valueOf(error.getMessage())))
+                .onFailure(error -> onUnreachable(String.valueOf(error.getMessage())))
                 .onSuccess(this::connected);
     }
 
@@ -326,14 +328,14 @@ public final class Adopter implements SourceLink.Listener {
         }
     }
 
-    private void isAway(String why) {
-        if (!why.equals(away)) {
+    private void onUnreachable(String why) {
+        if (!why.equals(unreachableReason)) {
             LOG.warn("nothing is taken in: {}", why);
         }
-        away = why;
+        unreachableReason = why;
         warnings = List.of("nothing is taken in: " + why);
         for (AdoptedStream stream : byKey.values()) {
-            stream.figures.cantTell(State.AWAY, why);
+            stream.metrics.unreachable(State.AWAY, why);
         }
         loop.schedule(reconnectMs, this::connect);
         reconnectMs = Math.min(RECONNECT_MS_MAX, 2 * reconnectMs);
@@ -346,7 +348,7 @@ public final class Adopter implements SourceLink.Listener {
             if (finder != null) {
                 finder.disconnected();
             }
-            isAway(why);
+            onUnreachable(why);
         }
     }
 
@@ -366,7 +368,7 @@ public final class Adopter implements SourceLink.Listener {
     @Override
     public void allChanged() {
         for (AdoptedStream stream : byKey.values()) {
-            stream.asksForAll = true;
+            stream.needsFullPoll = true;
             changed(stream);
         }
         pump();
@@ -403,7 +405,7 @@ public final class Adopter implements SourceLink.Listener {
             pumping = false;
         }
         if (link == null) {
-            queue.rest();
+            queue.cancelTimer();
         } else {
             queue.waitForNext();
         }
@@ -435,18 +437,18 @@ public final class Adopter implements SourceLink.Listener {
             } else if (open == link) {
                 String why = String.valueOf(ended.cause().getMessage());
                 LOG.debug("{} can't be read now", stream.key, ended.cause());
-                stream.figures.cantTell(State.PAUSED, why);
+                stream.metrics.unreachable(State.PAUSED, why);
                 queue.addIn(stream, RETRY_MS);
             }
             return;
         }
         boolean more = ended.result();
-        AdoptionFigures figures = stream.figures;
+        AdoptionMetrics figures = stream.metrics;
         if (stream.backlog.isFull()) {
             figures.is(State.PAUSED, AdoptionStatus.ARCHIVE_IS_BEHIND);
         } else if (more) {
             figures.is(State.CATCHING_UP, "");
-        } else if (!stream.stopped && !stream.away) {
+        } else if (!stream.stopped && !stream.isKeyAbsent) {
             figures.is(open.untracked().isEmpty() ? State.LIVE : State.TIMED, open.untracked());
         }
         if (more) {
@@ -457,7 +459,7 @@ public final class Adopter implements SourceLink.Listener {
             queue.addSoon(stream);
             return;
         }
-        stream.answer(true);
+        stream.completeWaiters(true);
         if (!open.untracked().isEmpty()) {
             stream.quietMs = active ? ACTIVE_MS : Math.min(QUIET_MS, Math.max(ACTIVE_MS, 2 * stream.quietMs));
             queue.addIn(stream, stream.quietMs);
@@ -474,20 +476,20 @@ public final class Adopter implements SourceLink.Listener {
     }
 
     /** Trims again the keys in which time or a consumer group may have made room. Schedules a full poll of keys that have had only short polls for a while. */
-    private void beat() {
+    private void tick() {
         if (!stopped) {
             trims.left().forEach(this::trim);
             long nowNs = clock.monotonicNs();
             List<AdoptedStream> due = byKey.values().stream()
-                    .filter(stream -> stream.shortPolls > 0 && nowNs - stream.lookedNs >= FULL_NS && !stream.polling)
+                    .filter(stream -> stream.shortPolls > 0 && nowNs - stream.fullPollNs >= FULL_NS && !stream.polling)
                     .toList();
             for (int i = 0; i < due.size(); i++) {
-                due.get(i).asksForAll = true;
+                due.get(i).needsFullPoll = true;
                 // Thousands at once would hold up others.
-                queue.addIn(due.get(i), i * BEAT_MS / due.size());
+                queue.addIn(due.get(i), i * TICK_MS / due.size());
             }
             pump();
-            loop.schedule(BEAT_MS, this::beat);
+            loop.schedule(TICK_MS, this::tick);
         }
     }
 }

@@ -56,7 +56,7 @@ public record AdoptionStatus(
     }
 
     /** The fault that an operator has to repair; empty if there is none. */
-    public String toMend() {
+    public String needsRepair() {
         boolean isStuck = state == State.PAUSED && !trouble.equals(ARCHIVE_IS_BEHIND);
         return isStuck || equals(NO_SOURCE) ? trouble : trimTrouble;
     }

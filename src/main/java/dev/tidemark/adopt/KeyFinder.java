@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class KeyFinder {
     /** Gets each key that was found. */
     @FunctionalInterface
-    public interface Found {
+    public interface Listener {
         /** Makes a stream for a key. False if the key isn't to be adopted, for whatever reason. */
         Future<Boolean> found(String source, String key);
     }
@@ -40,7 +40,7 @@ public final class KeyFinder {
     private final String source;
     private final List<KeyPattern> patterns;
     private final Predicate<String> isAdopted;
-    private final Found found;
+    private final Listener found;
     private final EventLoop loop;
 
     /** Keys whose type isn't known yet, in the order in which they were seen, and the number of queries in flight. */
@@ -78,7 +78,7 @@ public final class KeyFinder {
      * @param loop the loop on which all methods but those for metrics are called
      */
     public KeyFinder(
-            String source, List<KeyPattern> patterns, Predicate<String> isAdopted, Found found, EventLoop loop) {
+            String source, List<KeyPattern> patterns, Predicate<String> isAdopted, Listener found, EventLoop loop) {
         this.source = source;
         this.patterns = List.copyOf(patterns);
         this.isAdopted = isAdopted;
@@ -242,7 +242,7 @@ public final class KeyFinder {
         found.found(source, key).onComplete(made -> {
             if (made.succeeded()) {
                 refused.remove(key);
-                note(key, made.result());
+                recordOutcome(key, made.result());
             } else {
                 refused.add(key);
                 tryLater(key, origin, made.cause());
@@ -267,7 +267,7 @@ public final class KeyFinder {
         later.put(key, origin);
     }
 
-    private void note(String key, boolean made) {
+    private void recordOutcome(String key, boolean made) {
         if (!made) {
             skippedInAll.increment();
             skipped.add(key);

@@ -9,8 +9,8 @@ import dev.tidemark.livelog.SourceKey;
 import dev.tidemark.livelog.SourceLink;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Objects;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 final class KeyReader {
     private static final Logger LOG = LoggerFactory.getLogger(KeyReader.class);
 
-    private final TakeIn takeIn;
+    private final AdoptedWriter takeIn;
     /** Number of short polls of a busy key before a full one, which also reads the consumer groups. */
     private static final int SHORT_POLLS_MAX = 15;
 
@@ -43,7 +43,7 @@ final class KeyReader {
     /** Keys that a rule found, and that were gone at the first poll. */
     final LongAdder goneKeys = new LongAdder();
 
-    KeyReader(TakeIn takeIn, History history, Clock clock, EventLoop loop, int eventBytesMax) {
+    KeyReader(AdoptedWriter takeIn, History history, Clock clock, EventLoop loop, int eventBytesMax) {
         this.takeIn = takeIn;
         this.history = history;
         this.clock = clock;
@@ -53,23 +53,23 @@ final class KeyReader {
 
     /** Polls the key. True if there is more to read. */
     Future<Boolean> poll(AdoptedStream stream, SourceLink link) {
-        Place at = stream.place;
+        ReadPosition at = stream.readPosition;
         if (at == null) {
             return takeIn.open(stream.stream).compose(end -> {
-                Notes notes = new Notes(takeIn, loop, stream.stream, end.reached(), end.note());
+                KeyStateWriter notes = new KeyStateWriter(takeIn, loop, stream.stream, end.reached(), end.note());
                 return pollAll(stream, link, stream.opened(end, notes));
             });
         }
         Anchor anchor = at.anchor();
-        if (stream.asksForAll || anchor == null || stream.shortPolls >= SHORT_POLLS_MAX) {
+        if (stream.needsFullPoll || anchor == null || stream.shortPolls >= SHORT_POLLS_MAX) {
             return pollAll(stream, link, at);
         }
         shortPolls.increment();
         stream.shortPolls++;
-        return link.glance(stream.key, anchor.id(), stream.pageEntries())
+        return link.readBrief(stream.key, anchor.id(), stream.pageEntries())
                 .compose(answer -> {
-                    Verdict verdict = PollRules.ofGlance(at, answer);
-                    return answer == null || verdict.kind() != Verdict.Kind.TAKE
+                    PollResult verdict = PollRules.ofShortPoll(at, answer);
+                    return answer == null || verdict.kind() != PollResult.Kind.TAKE
                             ? pollAll(stream, link, at)
                             : take(stream, verdict, answer);
                 })
@@ -80,11 +80,11 @@ final class KeyReader {
         return error instanceof LiveLogException answer && answer.kind() == LiveLogException.Kind.WRONG_KEY;
     }
 
-    private Future<Boolean> pollAll(AdoptedStream stream, SourceLink link, Place at) {
+    private Future<Boolean> pollAll(AdoptedStream stream, SourceLink link, ReadPosition at) {
         Anchor anchor = at.anchor();
         Position from = anchor == null ? null : anchor.id();
         fullPolls.increment();
-        Future<Boolean> polled = link.look(stream.key, from, stream.pageEntries())
+        Future<Boolean> polled = link.readFull(stream.key, from, stream.pageEntries())
                 .compose(answer -> {
                     SourceEntry older = answer != null && PollRules.asksForOlder(at, answer) ? answer.older() : null;
                     Future<Boolean> isOurs = older == null
@@ -92,7 +92,7 @@ final class KeyReader {
                             : history.has(stream.stream, older.id(), older.payload());
                     return isOurs.compose(ours -> {
                         boolean isOther = stream.grouped && answer != null && !answer.hasGroup(stream.group());
-                        Place known = stream.unseen && stream.inherited
+                        ReadPosition known = stream.unseen && stream.inherited
                                 ? Origin.unnoted(answer, stream.stream.createdMs())
                                 : at;
                         return findTooLarge(stream, link, answer, anchor)
@@ -101,7 +101,7 @@ final class KeyReader {
                     });
                 });
         return polled.recover(error -> isOfOtherType(error)
-                ? isAway(stream, at.whileAway(), State.PAUSED, "key " + stream.key + " in Redis isn't a stream")
+                ? onKeyAbsent(stream, at.whileAbsent(), State.PAUSED, "key " + stream.key + " in Redis isn't a stream")
                 : Future.failedFuture(error));
     }
 
@@ -140,73 +140,73 @@ final class KeyReader {
         });
     }
 
-    private Future<Boolean> conclude(AdoptedStream stream, @Nullable SourceKey answer, Verdict verdict) {
+    private Future<Boolean> conclude(AdoptedStream stream, @Nullable SourceKey answer, PollResult verdict) {
         if (answer == null) {
-            return isAway(stream, verdict.place(), State.AWAY, AdoptionStatus.NO_KEY + stream.key + " in Redis");
+            return onKeyAbsent(stream, verdict.place(), State.AWAY, AdoptionStatus.NO_KEY + stream.key + " in Redis");
         }
-        if (verdict.kind() == Verdict.Kind.START_ANEW) {
+        if (verdict.kind() == PollResult.Kind.START_ANEW) {
             return startAnew(stream);
         }
         boolean atStart = stream.unseen;
         LiveStream before = stream.stream;
         return take(stream, verdict, answer).map(more -> {
             if (stream.stream.id().equals(before.id())) {
-                noteKey(stream, answer, atStart, verdict);
+                recordFullPoll(stream, answer, atStart, verdict);
             }
             return more;
         });
     }
 
     /** True if new entries reuse the ids of lost entries. Such entries can't continue this history. */
-    private boolean reusesLostIds(AdoptedStream stream, Verdict verdict, SourceKey answer) {
+    private boolean reusesLostIds(AdoptedStream stream, PollResult verdict, SourceKey answer) {
         boolean wentBack = !verdict.entries().isEmpty() && answer.last().isBefore(stream.progress.owed());
         return wentBack || !announced(stream, verdict).stream().allMatch(this::isTooLarge);
     }
 
     /** The entries that lie within a loss which was reported to readers, such as an entry that was too large before a restart. */
-    private static List<SourceEntry> announced(AdoptedStream stream, Verdict verdict) {
+    private static List<SourceEntry> announced(AdoptedStream stream, PollResult verdict) {
         return verdict.entries().stream()
                 .takeWhile(entry -> !entry.id().isAfter(stream.progress.reached()))
                 .toList();
     }
 
     private Future<Boolean> startAnew(AdoptedStream stream) {
-        return handOver(stream, Handover.ofEnd(stream.withoutKey(), Objects.requireNonNull(stream.place)))
-                .compose(ended -> Objects.requireNonNull(stream.notes).flush())
+        return writeBatch(stream, PolledBatch.ofEnd(stream.withoutKey(), Objects.requireNonNull(stream.readPosition)))
+                .compose(ended -> Objects.requireNonNull(stream.stateWriter).flush())
                 .compose(noted -> takeIn.startAnew(stream.stream))
                 .map(next -> {
                     LOG.info("{} was written anew in Redis: its ids begin again, and so does the stream", stream.key);
-                    stream.startedAnew(next, new Notes(takeIn, loop, next, Position.ZERO, null));
+                    stream.startedAnew(next, new KeyStateWriter(takeIn, loop, next, Position.ZERO, null));
                     return true;
                 });
     }
 
     /** Handles a key that is missing or isn't a stream: records any loss, and waits for the key's next change. */
-    private Future<Boolean> isAway(AdoptedStream stream, Place place, State state, String why) {
+    private Future<Boolean> onKeyAbsent(AdoptedStream stream, ReadPosition place, State state, String why) {
         // The lowest id stands for the entries of a key that a rule saw, and nobody read.
         boolean wentUnread = stream.unseen && stream.origin.sawKey(stream.inherited);
         Progress progress = wentUnread ? stream.progress.owing(Position.ZERO.next()) : stream.withoutKey();
-        return handOver(stream, Handover.ofEnd(progress, place)).map(told -> {
+        return writeBatch(stream, PolledBatch.ofEnd(progress, place)).map(told -> {
             goneKeys.add(wentUnread ? 1 : 0);
-            stream.away = true;
-            stream.figures.behind = 0;
-            stream.figures.is(state, why);
+            stream.isKeyAbsent = true;
+            stream.metrics.behind = 0;
+            stream.metrics.is(state, why);
             takeIn.foldSoon(stream.stream);
             return false;
         });
     }
 
-    private void noteKey(AdoptedStream stream, SourceKey answer, boolean atStart, Verdict verdict) {
-        AdoptionFigures figures = stream.figures;
-        stream.asksForAll = false;
+    private void recordFullPoll(AdoptedStream stream, SourceKey answer, boolean atStart, PollResult verdict) {
+        AdoptionMetrics figures = stream.metrics;
+        stream.needsFullPoll = false;
         stream.shortPolls = 0;
-        stream.lookedNs = clock.monotonicNs();
+        stream.fullPollNs = clock.monotonicNs();
         stream.grouped = answer.hasGroup(stream.group());
         figures.length = answer.length();
         if (atStart && answer.counts()) {
             figures.trimmedBefore = verdict.place().ordinal();
         }
-        long next = Objects.requireNonNull(stream.place).next();
+        long next = Objects.requireNonNull(stream.readPosition).next();
         if (!answer.page().full()) {
             figures.atEnd(next - answer.length(), clock.monotonicNs());
         } else if (answer.counts() && EntryCount.isKnown(next)) {
@@ -219,33 +219,34 @@ final class KeyReader {
 
     // ---- writing to the stream ----
 
-    private Future<Boolean> take(AdoptedStream stream, Verdict verdict, SourceKey answer) {
+    private Future<Boolean> take(AdoptedStream stream, PollResult verdict, SourceKey answer) {
         if (reusesLostIds(stream, verdict, answer)) {
             return startAnew(stream);
         }
         SourceKey.Page page = answer.page();
-        stream.away = false;
+        stream.isKeyAbsent = false;
         stream.read(page.entries());
         verdict.entries().stream().filter(this::isTooLarge).forEach(entry -> refuse(stream, entry));
         List<SourceEntry> announced = announced(stream, verdict);
         if (!announced.isEmpty()) {
-            stream.place = Place.behind(Anchor.of(announced.get(announced.size() - 1)), stream.progress.ordinal());
+            stream.readPosition =
+                    ReadPosition.after(Anchor.of(announced.get(announced.size() - 1)), stream.progress.ordinal());
             return Future.succeededFuture(true);
         }
         if (stream.progress.ordinal() == 0) {
-            Objects.requireNonNull(stream.notes).begins(verdict.place().ordinal());
+            Objects.requireNonNull(stream.stateWriter).begins(verdict.place().ordinal());
         }
-        return handOver(stream, Handover.of(stream.progress, verdict, answer, this::isTooLarge))
+        return writeBatch(stream, PolledBatch.of(stream.progress, verdict, answer, this::isTooLarge))
                 .map(taken -> {
                     // An estimate until the next full poll reads the length.
-                    stream.figures.length += verdict.entries().size();
-                    stream.figures.behind = page.full()
+                    stream.metrics.length += verdict.entries().size();
+                    stream.metrics.behind = page.full()
                             ? Math.max(
-                                    1, stream.figures.behind - verdict.entries().size())
+                                    1, stream.metrics.behind - verdict.entries().size())
                             : 0;
                     if (!page.unfit().isEmpty()) {
                         stream.stopped = true;
-                        stream.figures.is(
+                        stream.metrics.is(
                                 State.PAUSED,
                                 "entry " + page.unfit() + " of " + stream.key
                                         + " can't be stored: allowed are ids whose two"
@@ -259,7 +260,7 @@ final class KeyReader {
 
     /** Asks for a fold after a quarter of the margin, so that a kill and a restart rarely lose what producers have trimmed. */
     private void foldInTime(AdoptedStream stream) {
-        long marginMs = stream.figures.margin.ms();
+        long marginMs = stream.metrics.margin.ms();
         if (marginMs / 4 <= (clock.monotonicNs() - stream.foldedNs) / 1_000_000) {
             takeIn.foldSoon(stream.stream);
         }
@@ -283,20 +284,20 @@ final class KeyReader {
     }
 
     /** Writes a poll's entries and losses to the stream. If that fails, the next poll finds the same again. */
-    private Future<Void> handOver(AdoptedStream stream, Handover handover) {
-        List<TakeIn.Entry> entries = handover.entries;
+    private Future<Void> writeBatch(AdoptedStream stream, PolledBatch handover) {
+        List<AdoptedWriter.Entry> entries = handover.entries;
         Future<Long> taken = entries.isEmpty() && handover.losses.isEmpty()
                 ? Future.succeededFuture(0L)
-                : takeIn.take(stream.stream, entries, handover.losses);
+                : takeIn.write(stream.stream, entries, handover.losses);
         return taken.map(unfolded -> {
             long lost = handover.losses.stream()
                     .mapToLong(loss -> loss.ordinals().lostEvents())
                     .sum();
             lostEvents.add(lost);
-            stream.figures.lost(lost);
+            stream.metrics.lost(lost);
             stream.unseen = false;
             stream.inDoubt = false;
-            stream.place = handover.place;
+            stream.readPosition = handover.place;
             stream.progress = handover.progress;
             if (!entries.isEmpty()) {
                 stream.backlog.taken(
@@ -306,7 +307,7 @@ final class KeyReader {
                                 .sum(),
                         unfolded);
             }
-            Objects.requireNonNull(stream.notes).taken(handover);
+            Objects.requireNonNull(stream.stateWriter).taken(handover);
             return null;
         });
     }

@@ -21,20 +21,20 @@ enum Origin {
     }
 
     /** The read position of a stream of this process before its first poll. */
-    Place start() {
-        return this == CREATED ? Place.ANEW : Place.START;
+    ReadPosition start() {
+        return this == CREATED ? ReadPosition.ANEW : ReadPosition.START;
     }
 
     /**
      * The read position of a stream whose beginning a killed process didn't store. Entries that are gone may be lost, unless the key is empty and has been
      * unchanged since the adoption.
      */
-    static Place unnoted(@Nullable SourceKey key, long createdMs) {
+    static ReadPosition unnoted(@Nullable SourceKey key, long createdMs) {
         if (key == null || key.added() <= key.length()) {
-            return Place.START;
+            return ReadPosition.START;
         }
         Position last = key.last();
         boolean unchanged = key.length() == 0 && last.hasTime() && last.ms() < createdMs;
-        return unchanged ? Place.START : new Place(null, 0, 1, false, true, true);
+        return unchanged ? ReadPosition.START : new ReadPosition(null, 0, 1, false, true, true);
     }
 }

@@ -59,7 +59,7 @@ final class PollQueue {
      * are batched.
      */
     void addSoon(AdoptedStream stream) {
-        if (stream.stream.hasFollowers() || !stream.awaiting.isEmpty() || stream.figures.margin.ms() < MARGIN_MS_MIN) {
+        if (stream.stream.hasFollowers() || !stream.awaiting.isEmpty() || stream.metrics.margin.ms() < MARGIN_MS_MIN) {
             add(stream);
         } else {
             addAt(stream, (Math.floorDiv(clock.monotonicNs(), TOGETHER_NS) + 1) * TOGETHER_NS);
@@ -103,7 +103,7 @@ final class PollQueue {
     }
 
     /** Cancels the timer of {@link #waitForNext}. */
-    void rest() {
+    void cancelTimer() {
         waitUntil(NEVER);
     }
 

@@ -30,15 +30,15 @@ final class PollRules {
     private PollRules() {}
 
     /** Concludes from a short poll, which is enough if its first entry is the anchor. */
-    static Verdict ofGlance(Place at, @Nullable SourceKey key) {
+    static PollResult ofShortPoll(ReadPosition at, @Nullable SourceKey key) {
         Anchor anchor = at.anchor();
         return key != null && startsWith(key.page().entries(), anchor)
                 ? ofKey(at, key, false, false)
-                : Verdict.only(Verdict.Kind.ASK_MORE, at);
+                : PollResult.only(PollResult.Kind.ASK_MORE, at);
     }
 
     /** True if {@link #ofKey} has to know if the history has the older entry. */
-    static boolean asksForOlder(Place at, @Nullable SourceKey key) {
+    static boolean asksForOlder(ReadPosition at, @Nullable SourceKey key) {
         return key != null && key.older() != null && !startsWith(key.page().entries(), at.anchor());
     }
 
@@ -53,31 +53,33 @@ final class PollRules {
      * @param olderIsOurs true if the history has the older entry
      * @param isOther true if the key lacks the consumer group that we made, and so is another one of that name
      */
-    static Verdict ofKey(Place at, @Nullable SourceKey key, boolean olderIsOurs, boolean isOther) {
+    static PollResult ofKey(ReadPosition at, @Nullable SourceKey key, boolean olderIsOurs, boolean isOther) {
         if (key == null) {
-            return Verdict.only(Verdict.Kind.AWAY, at.whileAway());
+            return PollResult.only(PollResult.Kind.AWAY, at.whileAbsent());
         }
         List<SourceEntry> entries = key.page().entries();
         Anchor anchor = at.anchor();
         if (anchor == null) {
-            return trimmed(at, key, isOther || at.away());
+            return trimmed(at, key, isOther || at.wasAbsent());
         }
         if (startsWith(entries, anchor)) {
             return anchor.is(entries.get(0))
                     ? goOn(at.found(), key, entries.subList(1, entries.size()), false)
-                    : Verdict.only(Verdict.Kind.START_ANEW, Place.ANEW);
+                    : PollResult.only(PollResult.Kind.START_ANEW, ReadPosition.ANEW);
         }
         if (key.older() != null) {
             Position deleted = key.deleted();
             boolean deletedOnly = deleted != null && !deleted.isBefore(anchor.id());
             return !olderIsOurs
-                    ? Verdict.only(Verdict.Kind.START_ANEW, Place.ANEW)
-                    : deletedOnly ? goOn(at, key, entries, true) : less(at, key);
+                    ? PollResult.only(PollResult.Kind.START_ANEW, ReadPosition.ANEW)
+                    : deletedOnly ? goOn(at, key, entries, true) : afterRollback(at, key);
         }
         if (key.last().isBefore(anchor.id())) {
-            return Verdict.only(Verdict.Kind.TAKE, at.whileAway());
+            return PollResult.only(PollResult.Kind.TAKE, at.whileAbsent());
         }
-        return key.last().equals(anchor.id()) ? goOn(at, key, List.of(), true) : trimmed(at, key, isOther || at.away());
+        return key.last().equals(anchor.id())
+                ? goOn(at, key, List.of(), true)
+                : trimmed(at, key, isOther || at.wasAbsent());
     }
 
     /**
@@ -85,7 +87,7 @@ final class PollRules {
      *
      * @param anchorGone true if the anchor isn't there any more
      */
-    private static Verdict goOn(Place at, SourceKey key, List<SourceEntry> fresh, boolean anchorGone) {
+    private static PollResult goOn(ReadPosition at, SourceKey key, List<SourceEntry> fresh, boolean anchorGone) {
         long next = at.next();
         boolean known = EntryCount.isKnown(next);
         if (!key.counts()) {
@@ -106,7 +108,7 @@ final class PollRules {
     }
 
     /** Handles a Redis that has lost entries which it had. Other entries may then be gone unread too. */
-    private static Verdict less(Place at, SourceKey key) {
+    private static PollResult afterRollback(ReadPosition at, SourceKey key) {
         List<SourceEntry> fresh = key.page().entries();
         boolean countable = key.counts() && !key.page().full();
         long next = countable ? counted(at.ordinal(), key, fresh) : EntryCount.unknown(at.ordinal());
@@ -114,7 +116,7 @@ final class PollRules {
     }
 
     /** Everything up to the anchor is gone. All entries that are there are new. */
-    private static Verdict trimmed(Place at, SourceKey key, boolean isOther) {
+    private static PollResult trimmed(ReadPosition at, SourceKey key, boolean isOther) {
         List<SourceEntry> entries = key.page().entries();
         long before = key.added() - key.length();
         long next;
@@ -142,13 +144,13 @@ final class PollRules {
             next = counted ? EntryCount.plus(at.ordinal(), missing + 1) : EntryCount.known(at.ordinal(), before + 1);
             lost = counted ? missing > 0 : at.anchor() != null || before > 0;
         }
-        Place from = at.with(next, lost);
+        ReadPosition from = at.with(next, lost);
         // Nothing was read yet, so whatever has gone before that isn't a loss.
         boolean first = at.anchor() == null && !lost;
-        return take(first ? new Place(null, next - 1, next, false, true, false) : from, entries, 0);
+        return take(first ? new ReadPosition(null, next - 1, next, false, true, false) : from, entries, 0);
     }
 
-    private static Verdict take(Place from, List<SourceEntry> entries, long gone) {
-        return new Verdict(Verdict.Kind.TAKE, from, entries, gone);
+    private static PollResult take(ReadPosition from, List<SourceEntry> entries, long gone) {
+        return new PollResult(PollResult.Kind.TAKE, from, entries, gone);
     }
 }

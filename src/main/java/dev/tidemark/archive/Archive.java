@@ -55,13 +55,13 @@ public final class Archive implements AutoCloseable {
     private final Disk disk;
     private final LongSupplier wallMs;
     private final Map<StreamId, StreamArchive> streams = new ConcurrentHashMap<>();
-    private final ArchiveTroubles troubles = new ArchiveTroubles();
+    private final ArchiveFaults faults = new ArchiveFaults();
     /** Streams whose folders weren't there at the start. */
     private final Set<StreamId> absent = ConcurrentHashMap.newKeySet();
 
     private final HeadBudget heads;
     /** Result of the last quick check of each folder, including those of idle streams. */
-    private final Map<StreamId, QuickCheck.Look> looks = new ConcurrentHashMap<>();
+    private final Map<StreamId, QuickCheck.Result> quickChecks = new ConcurrentHashMap<>();
     /**
      * Keeps the check and the removal of a folder from overlapping. Otherwise the check would report the removed files
      * as missing, permanently.
@@ -150,7 +150,7 @@ public final class Archive implements AutoCloseable {
 
     /** The newest event of all archives; {@link Position#ZERO} if none is known. */
     public Position newest() {
-        return newest.look();
+        return newest.current();
     }
 
     /** Records that an event is archived and fsynced, for {@link #newest}. */
@@ -207,33 +207,33 @@ public final class Archive implements AutoCloseable {
     }
 
     /** Files that are missing or damaged. */
-    public ArchiveTroubles troubles() {
-        return troubles;
+    public ArchiveFaults faults() {
+        return faults;
     }
 
     /**
-     * Checks a stream's folder for missing files, and reports them to {@link #troubles}. Cheap, especially if nothing
+     * Checks a stream's folder for missing files, and reports them to {@link #faults}. Cheap, especially if nothing
      * changed since the last check. Blocks; one thread at a time.
      *
      * @return true if the stream needs a fold: its newest files were lost while the server was running, or a read has
      *     found damage
      * @throws ArchiveException if the folder can't be read
      */
-    public boolean look(StreamRecord record) {
+    public boolean quickCheck(StreamRecord record) {
         StreamArchive stream;
         boolean hasChanged;
         JobLock lock = lockFolder(record.id());
         try {
             StreamArchive used = streams.get(record.id());
             stream = used == null ? new StreamArchive(this, record, folderOf(root, record.id())) : used;
-            QuickCheck.Look before = looks.getOrDefault(record.id(), QuickCheck.Look.NONE);
-            QuickCheck.Look now = stream.look(before);
-            looks.put(record.id(), now);
+            QuickCheck.Result before = quickChecks.getOrDefault(record.id(), QuickCheck.Result.NONE);
+            QuickCheck.Result now = stream.quickCheck(before);
+            quickChecks.put(record.id(), now);
             hasChanged = !now.equals(before);
         } finally {
             lock.unlock();
         }
-        return (hasChanged && !stream.endsAsItDid()) || stream.hasNewHoles();
+        return (hasChanged && !stream.hasPublishedEnd()) || stream.hasNewHoles();
     }
 
     /** Takes the lock of a folder, which other folders share. The caller unlocks it, and takes no other lock meanwhile. */
@@ -244,11 +244,11 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * True if the last {@link #look} at a stream has left files unchecked, because the budget {@link #heads} was used
+     * True if the last {@link #quickCheck} at a stream has left files unchecked, because the budget {@link #heads} was used
      * up. No I/O.
      */
-    public boolean hasUnfinishedLook(StreamId id) {
-        return looks.getOrDefault(id, QuickCheck.Look.NONE).isUnfinished();
+    public boolean hasUnfinishedCheck(StreamId id) {
+        return quickChecks.getOrDefault(id, QuickCheck.Result.NONE).isUnfinished();
     }
 
     /** The budget for reading the starts of files, which all quick checks share. */
@@ -256,22 +256,22 @@ public final class Archive implements AutoCloseable {
         return heads;
     }
 
-    /** A stream's size on disk. If its archive wasn't opened yet, the size is from the last {@link #look}. No I/O. */
+    /** A stream's size on disk. If its archive wasn't opened yet, the size is from the last {@link #quickCheck}. No I/O. */
     public long bytes(StreamId id) {
         StreamArchive stream = streams.get(id);
         long written = stream == null ? 0 : stream.bytes();
         return written > 0
                 ? written
-                : looks.getOrDefault(id, QuickCheck.Look.NONE).bytes();
+                : quickChecks.getOrDefault(id, QuickCheck.Result.NONE).bytes();
     }
 
     /**
      * Records that a stream's folder was missing at the start. Nothing of that stream is then read, folded or trimmed.
      * Must be called before {@link #stream}.
      */
-    public void isAbsent(StreamRecord record) {
+    public void markAbsent(StreamRecord record) {
         absent.add(record.id());
-        troubles.add(record.id(), StreamRecords.FILE, ABSENT);
+        faults.add(record.id(), StreamRecords.FILE, ABSENT);
     }
 
     /** Throws if a stream's folder was missing at the start, or if the archive's directory has been replaced since. */
@@ -296,14 +296,14 @@ public final class Archive implements AutoCloseable {
      *
      * @throws ArchiveException if that isn't so: nothing may be written there
      */
-    public void prove(StreamRecord record) {
-        stream(record).proveFolder();
+    public void verify(StreamRecord record) {
+        stream(record).verifyFolder();
     }
 
-    /** Like {@link #prove}, but accepts a folder that was removed by hand. */
-    public void proveUnlessGone(StreamRecord record) {
+    /** Like {@link #verify}, but accepts a folder that was removed by hand. */
+    public void verifyUnlessGone(StreamRecord record) {
         if (Files.exists(folderOf(root, record.id()))) {
-            prove(record);
+            verify(record);
         }
     }
 
@@ -332,7 +332,8 @@ public final class Archive implements AutoCloseable {
             });
         }
         // A fault may end without a change of the folder, as when a file becomes readable again.
-        looks.entrySet()
+        quickChecks
+                .entrySet()
                 .removeIf(look ->
                         look.getValue().hasFaults() && !look.getValue().isUnfinished() && isIdle.test(look.getKey()));
     }
@@ -389,8 +390,8 @@ public final class Archive implements AutoCloseable {
 
     private void forget(StreamId id) {
         streams.remove(id);
-        troubles.forget(id);
-        looks.remove(id);
+        faults.forget(id);
+        quickChecks.remove(id);
     }
 
     /** Records that a stream's files are in use, and closes files of other streams if too many are open. */

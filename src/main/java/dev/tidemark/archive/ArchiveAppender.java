@@ -31,11 +31,11 @@ public interface ArchiveAppender extends ArchiveReader {
      * @return {@link #readableThrough}; all later events must be folded, even those below W
      * @throws ArchiveException if the folder is missing or isn't this stream's; nothing may be folded or trimmed then
      */
-    Position prove();
+    Position verify();
 
-    /** Like {@link #prove}, before a fold. May check less if the fold's write verifies the files anyway. */
-    default Position proveBeforeFold() {
-        return prove();
+    /** Like {@link #verify}, before a fold. May check less if the fold's write verifies the files anyway. */
+    default Position verifyBeforeFold() {
+        return verify();
     }
 
     /** The totals up to {@link #readableThrough}, as a copy. Call {@link #open} first. */
@@ -61,12 +61,12 @@ public interface ArchiveAppender extends ArchiveReader {
      * The highest ordinal of a stripe that was archived before files were lost; 0 if none were lost. No ordinal up to
      * this one may be assigned again. Opens the archive.
      */
-    default long provenOrdinal(int stripe) {
+    default long verifiedOrdinal(int stripe) {
         return 0;
     }
 
     /** The newest event that is known to have been archived, even if its file was lost since. Opens the archive. */
-    default Position provenThrough() {
+    default Position verifiedThrough() {
         return end().watermark();
     }
 
@@ -200,7 +200,7 @@ public interface ArchiveAppender extends ArchiveReader {
      * @param events in ascending order
      * @return false if the file is unchanged, because these events wouldn't make it complete
      */
-    default boolean mend(List<Slice> events) {
+    default boolean repairHoles(List<Slice> events) {
         return false;
     }
 

@@ -171,9 +171,9 @@ public final class ArchiveCopy {
      * @throws ArchiveException if the archive can't be read
      */
     public Part next(int bytes) {
-        Taken taken = archive.readAfter(last, () -> new Taken(bytes), lease -> take(lease, bytes));
+        PartBuilder taken = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
         if (totals != null && taken.lacksSome && hasLeft(last.next())) {
-            taken = new Taken(bytes);
+            taken = new PartBuilder(bytes);
         }
         if (taken.wholeCount > 0) {
             totals = taken.totals;
@@ -191,9 +191,9 @@ public final class ArchiveCopy {
         return archive.removed().stream().anyMatch(gap -> !gap.to().isBefore(position));
     }
 
-    private Taken take(ReaderLease lease, int bytes) {
+    private PartBuilder take(ReaderLease lease, int bytes) {
         ExcerptAddress start = new ArchiveSearch(lease).startAfter(last);
-        Taken taken = new Taken(bytes);
+        PartBuilder taken = new PartBuilder(bytes);
         ArchiveTotals known = totals;
         boolean counted = known != null;
         taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
@@ -219,7 +219,7 @@ public final class ArchiveCopy {
             }
             return taken.isLarge();
         });
-        taken.leaveRest();
+        taken.dropAfterLastEvent();
         return taken;
     }
 
@@ -231,7 +231,7 @@ public final class ArchiveCopy {
     }
 
     /** @param counted true if the totals have everything up to {@link #last} already */
-    private void take(Excerpt excerpt, Taken taken, boolean counted) {
+    private void take(Excerpt excerpt, PartBuilder taken, boolean counted) {
         int order = excerpt.compareKey(last);
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
             // The excerpt precedes the part. A read starts early if the position lies inside a block or after a hole.
@@ -296,7 +296,7 @@ public final class ArchiveCopy {
      */
     public Part producers() {
         ArchiveTotals end = totals;
-        Taken taken = new Taken(0);
+        PartBuilder taken = new PartBuilder(0);
         if (end != null && !end.producers.through().equals(Position.ZERO)) {
             Map<Integer, List<StoredRequest>> requests = requests(end.producers);
             requests.replaceAll((stripe, all) -> StoredRequest.withoutOutdated(all));
@@ -377,7 +377,7 @@ public final class ArchiveCopy {
     }
 
     /** Collects the excerpts of one part. Excerpts after the last event are left for the next part. */
-    private static final class Taken {
+    private static final class PartBuilder {
         private final int bytesWanted;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         private int count;
@@ -399,7 +399,7 @@ public final class ArchiveCopy {
         /** Totals up to the last event, if more excerpts came since. */
         private @Nullable ArchiveTotals wholeTotals;
 
-        Taken(int bytesWanted) {
+        PartBuilder(int bytesWanted) {
             this.bytesWanted = bytesWanted;
         }
 
@@ -433,7 +433,7 @@ public final class ArchiveCopy {
         }
 
         /** Resets the totals to the last event, because later excerpts belong to the next part. */
-        void leaveRest() {
+        void dropAfterLastEvent() {
             ArchiveTotals before = wholeTotals;
             totals = before == null ? totals : before;
         }

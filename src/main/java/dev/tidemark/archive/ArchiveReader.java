@@ -74,12 +74,12 @@ public interface ArchiveReader {
     }
 
     /** True if events after a position may have to be fetched from another machine, which can take long. Any thread. */
-    default boolean isFar(Position after) {
+    default boolean isRemote(Position after) {
         return false;
     }
 
-    /** Like {@link #isFar(Position)}, for a page of {@link #readReverse}. */
-    default boolean isFar(Position before, Position from) {
+    /** Like {@link #isRemote(Position)}, for a page of {@link #readReverse}. */
+    default boolean isRemote(Position before, Position from) {
         return false;
     }
 

@@ -225,12 +225,12 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
         begun = true;
         before = missingSince.isEmpty() ? before : beforeMissing;
-        noteLeftOut();
+        recordLeftOut();
         missingSince.forEach(Runnable::run);
     }
 
     /** Records the omitted events as pruned. */
-    private void noteLeftOut() {
+    private void recordLeftOut() {
         if (before.cycle != RollFiles.NONE) {
             foldMs.accept(rollFiles.startMs(before.cycle));
         }
@@ -248,7 +248,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         last = before.last;
         compared = before.last;
         try {
-            Pruning.note(archive.path(), before);
+            Pruning.writeMarker(archive.path(), before);
         } catch (IOException e) {
             throw Disk.failed("the archive of " + record.id() + " can't be written", e);
         }

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * @param ranges ordinals of events, and those that are void or lost; in no particular order
  * @param last highest ordinal of an event; 0 if there is none
  * @param lastEntry entry id of that event; {@link Position#ZERO} if there is none
- * @param untold a loss that is recorded after the archive's last event, so that a reader who stops at W doesn't get it;
+ * @param unreportedLoss a loss that is recorded after the archive's last event, so that a reader who stops at W doesn't get it;
  *     null if there is none
  */
 public record ArchivedOrdinals(
         List<OrdinalRange> ranges,
         long last,
         Position lastEntry,
-        @Nullable Gap untold) {
+        @Nullable Gap unreportedLoss) {
     public static final ArchivedOrdinals NONE = new ArchivedOrdinals(List.of(), 0, Position.ZERO, null);
 
     public ArchivedOrdinals {
@@ -38,18 +38,18 @@ public record ArchivedOrdinals(
                 Stream.concat(ranges.stream(), next.ranges.stream()).toList(),
                 Math.max(last, next.last),
                 next.last > last ? next.lastEntry : lastEntry,
-                next.untold);
+                next.unreportedLoss);
     }
 
     /** Reads the ordinals above a position, by stripe. */
     public static Map<Integer, ArchivedOrdinals> above(ReaderLease lease, Position after) {
-        Map<Integer, Collected> found = new TreeMap<>();
+        Map<Integer, Builder> found = new TreeMap<>();
         lease.each(new ArchiveSearch(lease).startAfter(after), Position.MAX, excerpt -> {
             if (excerpt.hasEvents() && excerpt.compareKey(after) > 0) {
-                found.values().forEach(Collected::told);
-                found.computeIfAbsent(excerpt.stripe(), s -> new Collected()).event(excerpt.ordinal(), excerpt.entry());
+                found.values().forEach(Builder::eventFollows);
+                found.computeIfAbsent(excerpt.stripe(), s -> new Builder()).event(excerpt.ordinal(), excerpt.entry());
             } else if (excerpt.isMissing()) {
-                Collected stripe = found.computeIfAbsent(excerpt.stripe(), s -> new Collected());
+                Builder stripe = found.computeIfAbsent(excerpt.stripe(), s -> new Builder());
                 stripe.add(excerpt.ordinals());
                 if (excerpt.isLost()) {
                     stripe.lost(lease.loss(excerpt));
@@ -62,20 +62,20 @@ public record ArchivedOrdinals(
     }
 
     /** Collects ordinals one after the other and joins their runs. */
-    static final class Collected {
+    static final class Builder {
         private final List<OrdinalRange> ranges = new ArrayList<>();
         private long last;
         private Position lastEntry = Position.ZERO;
-        private @Nullable Gap untold;
+        private @Nullable Gap unreportedLoss;
 
         /** Records that an event of any stripe follows. Readers get the earlier losses with that event. */
-        void told() {
-            untold = null;
+        void eventFollows() {
+            unreportedLoss = null;
         }
 
         void lost(Gap loss) {
-            Gap before = untold;
-            untold = before == null ? loss : before.and(loss);
+            Gap before = unreportedLoss;
+            unreportedLoss = before == null ? loss : before.and(loss);
         }
 
         void event(long ordinal, Position entry) {
@@ -96,7 +96,7 @@ public record ArchivedOrdinals(
         }
 
         ArchivedOrdinals done() {
-            return new ArchivedOrdinals(ranges, last, lastEntry, untold);
+            return new ArchivedOrdinals(ranges, last, lastEntry, unreportedLoss);
         }
     }
 }

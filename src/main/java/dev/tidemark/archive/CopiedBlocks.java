@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface CopiedBlocks {
     /** The address of a block. */
-    record Place(int segment, int block) {
+    record Address(int segment, int block) {
         /** True for the first block of the copy. */
         boolean isFirst() {
             return segment == 0 && block == 0;
@@ -18,18 +18,18 @@ public interface CopiedBlocks {
 
     /** The first block that ends above a position; null if there is none. */
     @Nullable
-    Place placeAfter(Position position);
+    Address addressAfter(Position position);
 
     @Nullable
-    Place next(Place place);
+    Address next(Address place);
 
     @Nullable
-    Place previous(Place place);
+    Address previous(Address place);
 
     /**
      * The concatenated excerpts of a block; null if the block is damaged.
      *
      * @throws ArchiveException if the copy can't be reached
      */
-    byte @Nullable [] read(Place place);
+    byte @Nullable [] read(Address place);
 }

@@ -116,7 +116,7 @@ public final class CopiedPages {
     }
 
     /** The offset after the last event at or below a position. Any records there belong to the next event. */
-    private int behind(byte[] block, Position after) {
+    private int offsetAfter(byte[] block, Position after) {
         int behind = 0;
         int at = load(excerpt, block, 0);
         while (at >= 0 && excerpt.compareKey(after) <= 0) {
@@ -132,11 +132,11 @@ public final class CopiedPages {
         ChunkBuilder events = new ChunkBuilder(generation, stripe);
         ForwardPage page =
                 new ForwardPage(events, after, Position.min(through, end), eventsMax, bytesMax, this::loss, sieve);
-        CopiedBlocks.Place place = blocks.placeAfter(after);
+        CopiedBlocks.Address place = blocks.addressAfter(after);
         boolean begun = false;
         while (place != null && !page.isDone()) {
             byte[] block = blocks.read(place);
-            int from = block == null || begun ? 0 : behind(block, after);
+            int from = block == null || begun ? 0 : offsetAfter(block, after);
             boolean oldest = place.isFirst() && from == 0;
             boolean good = block != null
                     && each(block, from, one -> {
@@ -162,7 +162,7 @@ public final class CopiedPages {
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position top = Position.min(before, end.next());
         PageStart start = new PageStart(top, from, eventsMax, bytesMax);
-        CopiedBlocks.Place place = blocks.placeAfter(top.previous().previous());
+        CopiedBlocks.Address place = blocks.addressAfter(top.previous().previous());
         boolean found = false;
         while (place != null && !found) {
             byte[] block = blocks.read(place);

@@ -4,7 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import java.util.List;
  * <p>If the process is killed after step 1, the next start finishes the rest. Blocks; one thread.
  */
 final class Renaming {
-    static final String NOTE = "renamed";
+    static final String MARKER = "renamed";
     private static final int MOVED = 4;
 
     /** One step. Repeating it does no harm. */
@@ -55,18 +55,18 @@ final class Renaming {
         to = Archive.folderOf(root, history.id());
     }
 
-    static boolean isNotedIn(Path folder) {
-        return Files.exists(folder.resolve(NOTE));
+    static boolean isMarkedIn(Path folder) {
+        return Files.exists(folder.resolve(MARKER));
     }
 
     /** Finishes the renaming that a folder's marker file describes. */
     static void finish(Path root, Path folder) throws IOException {
         Renaming noted;
         try {
-            JsonObject note = new JsonObject(Files.readString(folder.resolve(NOTE)));
+            JsonObject note = new JsonObject(Files.readString(folder.resolve(MARKER)));
             noted = new Renaming(root, record(note, "history"), record(note, "next"));
         } catch (DecodeException | ClassCastException e) {
-            throw new IOException("its file " + NOTE + " can't be understood: " + e.getMessage(), e);
+            throw new IOException("its file " + MARKER + " can't be understood: " + e.getMessage(), e);
         }
         List<Step> steps = noted.steps();
         for (Step step : steps.subList(folder.equals(noted.to) ? MOVED : 1, steps.size())) {
@@ -79,14 +79,14 @@ final class Renaming {
     }
 
     List<Step> steps() {
-        return List.of(this::note, this::create, this::record, this::move, this::forget);
+        return List.of(this::writeMarker, this::create, this::record, this::move, this::forget);
     }
 
-    private void note() throws IOException {
+    private void writeMarker() throws IOException {
         JsonObject note = new JsonObject()
                 .put("history", new JsonObject(RecordText.file(history)))
                 .put("next", new JsonObject(RecordText.file(next)));
-        Disk.replace(from.resolve(NOTE), note.encodePrettily() + "\n", true);
+        Disk.replace(from.resolve(MARKER), note.encodePrettily() + "\n", true);
     }
 
     private void create() throws IOException {
@@ -103,14 +103,14 @@ final class Renaming {
 
     private void move() throws IOException {
         Disk.createDirectories(Disk.directoryOf(to));
-        Points.pass();
+        YieldPoints.pass();
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         Disk.REAL.forceDirectory(Disk.directoryOf(to));
         Disk.REAL.forceDirectory(Disk.directoryOf(from));
     }
 
     private void forget() throws IOException {
-        Files.deleteIfExists(to.resolve(NOTE));
+        Files.deleteIfExists(to.resolve(MARKER));
         Disk.REAL.forceDirectory(to);
     }
 }

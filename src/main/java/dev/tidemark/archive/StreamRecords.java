@@ -133,7 +133,7 @@ public final class StreamRecords {
         Listing listing = list(true);
         boolean finished = false;
         for (BadRecord bad : listing.bad()) {
-            if (Renaming.isNotedIn(bad.folder())) {
+            if (Renaming.isMarkedIn(bad.folder())) {
                 try {
                     Renaming.finish(root, bad.folder());
                     finished = true;
@@ -146,7 +146,7 @@ public final class StreamRecords {
     }
 
     /** Lists all records like {@link #list}, but writes and removes nothing. */
-    public Listing look() {
+    public Listing listReadOnly() {
         return list(false);
     }
 
@@ -155,13 +155,13 @@ public final class StreamRecords {
         Collection<BadRecord> bad = new ConcurrentLinkedQueue<>();
         List<Path> names = entries(root);
         if (names.size() <= READERS) {
-            names.forEach(name -> lookInto(name, tidy, records, bad));
+            names.forEach(name -> readGenerations(name, tidy, records, bad));
         } else {
             // Read many small files at a time, because nearly all of the time is spent waiting for the disk.
             ForkJoinPool readers = new ForkJoinPool(READERS);
             try {
                 readers.invoke(ForkJoinTask.adapt(
-                        () -> names.parallelStream().forEach(name -> lookInto(name, tidy, records, bad))));
+                        () -> names.parallelStream().forEach(name -> readGenerations(name, tidy, records, bad))));
             } finally {
                 readers.shutdown();
             }
@@ -182,7 +182,7 @@ public final class StreamRecords {
     }
 
     /** Reads the records of all generations of a name. */
-    private static void lookInto(
+    private static void readGenerations(
             Path nameFolder, boolean tidy, Collection<StreamRecord> records, Collection<BadRecord> bad) {
         boolean isEmpty = true;
         for (Path folder : entries(nameFolder)) {
@@ -190,13 +190,13 @@ public final class StreamRecords {
                 continue;
             }
             try {
-                StreamRecord record = Renaming.isNotedIn(folder) ? null : read(folder);
+                StreamRecord record = Renaming.isMarkedIn(folder) ? null : read(folder);
                 if (record != null) {
                     records.add(record);
                 } else if (isLeftOver(folder, tidy)) {
                     continue;
                 } else {
-                    String reason = Renaming.isNotedIn(folder)
+                    String reason = Renaming.isMarkedIn(folder)
                             ? "the stream is being renamed, which the next start finishes"
                             : "there is no " + FILE;
                     bad.add(new BadRecord(folder, reason));

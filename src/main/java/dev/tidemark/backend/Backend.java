@@ -7,7 +7,7 @@ import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ManyAppends;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.Reads;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.spread.Spread;
@@ -26,7 +26,7 @@ public record Backend(
         Ingest ingest,
         ManyAppends many,
         Reads reads,
-        ManyReads manyReads,
+        ManyStreamPorts manyReads,
         FoldRequests folds,
         Erasures erasures,
         Groups groups,
@@ -44,7 +44,7 @@ public record Backend(
     /** The parts that serve a member on this node, as if it were a whole stream. */
     public Backend of(StreamName name, int member) {
         if (spreading == null) {
-            throw Spread.isNot(name);
+            throw Spread.notSpreadProblem(name);
         }
         int shard = spreading.map.shardOf(name, member);
         Backend here = spreading.served.get(shard);

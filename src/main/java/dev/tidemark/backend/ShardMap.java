@@ -1,12 +1,12 @@
 package dev.tidemark.backend;
 
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.Shards;
 import org.jspecify.annotations.Nullable;
 
 /** The locations of a cluster's shards, as a node knows them. Any thread. */
-public interface ShardMap extends ShardPlaces {
+public interface ShardMap extends ShardLocations {
     /** See {@link Shards#home}. */
     static int shardOf(StreamName stream, int shards) {
         return Shards.home(stream, shards);

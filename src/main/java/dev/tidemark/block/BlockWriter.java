@@ -88,19 +88,19 @@ public final class BlockWriter implements AutoCloseable {
     /** Adds an event. The caller must check {@link #takes} and {@link #hasRoom} first. */
     public void add(int stripe, Event event) {
         byte[] payload = event.payload();
-        place(stripe, event.id(), event.entry(), event.ordinal());
+        addPosition(stripe, event.id(), event.entry(), event.ordinal());
         describe(event.time(), event.late(), event.type(), event.extras(), payload.length);
         payloads.bytes(payload, 0, payload.length);
     }
 
     /** Adds an event of a chunk, like {@link #add(int, Event)}. */
     public void add(Chunk chunk, int i) {
-        place(chunk.stripe(i), chunk.position(i), chunk.entry(i), chunk.ordinal(i));
+        addPosition(chunk.stripe(i), chunk.position(i), chunk.entry(i), chunk.ordinal(i));
         describe(chunk.time(i), chunk.late(i), chunk.type(i), chunk.extras(i), chunk.payloadLength(i));
         payloads.bytes(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
     }
 
-    private void place(int stripe, Position id, Position entry, long ordinal) {
+    private void addPosition(int stripe, Position id, Position entry, long ordinal) {
         if (count == 0) {
             firstStripe = stripe;
             firstOrdinal = ordinal;

@@ -13,7 +13,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.Turns;
+import dev.tidemark.runtime.KeyedSerializer;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -43,7 +43,7 @@ public final class Catalog {
     private final long lastLoss;
     private final Clock clock;
     private final RandomGenerator random;
-    private final Turns<StreamId> writes;
+    private final KeyedSerializer<StreamId> writes;
     private final Map<StreamName, String> conflicts = new ConcurrentSkipListMap<>();
     private volatile Consumer<StreamId> onRevised = stream -> {};
 
@@ -81,11 +81,11 @@ public final class Catalog {
         this.clock = clock;
         this.random = random;
         rules = new SettingRules(defaults);
-        writes = new Turns<>(callers);
+        writes = new KeyedSerializer<>(callers);
     }
 
     /** Creates the entry for a stored record. Defaults that have changed since then don't apply if they contradict the stream's own settings. */
-    public CatalogEntry found(StreamRecord record) {
+    public CatalogEntry entryFor(StreamRecord record) {
         StreamSettings defaults = rules.defaults(record.id());
         try {
             return new CatalogEntry(record, defaults.with(record.settings()));
@@ -132,7 +132,7 @@ public final class Catalog {
 
     /** Like {@link #draft}, for a member other than the head. The member gets the head's generation and chosen settings. */
     public CatalogEntry draftMember(StreamRecord head, Membership member) {
-        return found(StreamRecord.ofNew(head.id(), head.settings(), head.createdMs(), null, member, lastLoss));
+        return entryFor(StreamRecord.ofNew(head.id(), head.settings(), head.createdMs(), null, member, lastLoss));
     }
 
     private CatalogEntry draft(
@@ -204,7 +204,7 @@ public final class Catalog {
 
     /** Changes other attributes than the settings. Stores nothing if the record stays the same. */
     public Future<Void> revise(CatalogEntry stream, UnaryOperator<StreamRecord> change) {
-        return inTurn(stream, () -> {
+        return withRecordLock(stream, () -> {
             StreamRecord next = change.apply(stream.record);
             return next.equals(stream.record)
                     ? Future.succeededFuture()
@@ -226,7 +226,7 @@ public final class Catalog {
 
     /** See {@link RecordStore#rename}. No stream may have the name {@code past}. */
     public Future<Renewal> renew(CatalogEntry stream, StreamName past, long nowMs) {
-        return inTurn(stream, () -> {
+        return withRecordLock(stream, () -> {
             StreamRecord ended = stream.record;
             Renewal both = new Renewal(
                     new CatalogEntry(ended.past(past, nowMs), stream.settings),
@@ -239,10 +239,10 @@ public final class Catalog {
     }
 
     /** Marks a stream as permanently deleted. {@link #remove} follows once nothing uses the stream any more. */
-    public Future<Void> bury(CatalogEntry stream) {
-        return inTurn(stream, () -> {
+    public Future<Void> markDeleted(CatalogEntry stream) {
+        return withRecordLock(stream, () -> {
             stream.isEnding = true;
-            return store.bury(stream.record)
+            return store.markDeleted(stream.record)
                     .andThen(buried -> stream.isEnding = buried.succeeded())
                     .map(buried -> {
                         stream.hasEnded = true;
@@ -261,7 +261,7 @@ public final class Catalog {
     }
 
     /** Runs a task while no other write of the record is under way. Fails if the stream is deleted. */
-    public <T> Future<T> inTurn(CatalogEntry stream, Supplier<Future<T>> write) {
+    public <T> Future<T> withRecordLock(CatalogEntry stream, Supplier<Future<T>> write) {
         return writes.run(
                 stream.id(),
                 () -> stream.hasEnded

@@ -19,7 +19,7 @@ public interface RecordStore {
     Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next);
 
     /** Writes a stream's tombstone. From then on, the stream can't come back, whatever happens. */
-    Future<Void> bury(StreamRecord record);
+    Future<Void> markDeleted(StreamRecord record);
 
     /** Removes all data of a deleted stream from Redis and from disk. */
     Future<Void> remove(StreamRecord record);

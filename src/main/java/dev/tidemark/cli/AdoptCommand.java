@@ -16,9 +16,9 @@ import picocli.CommandLine.Parameters;
 /** {@code adopt KEY}: adopts a Redis stream that other programs write, and waits until its entries are archived. */
 @Command(name = "adopt", description = "Archive a Redis stream that other programs write. Nothing in Redis is changed.")
 final class AdoptCommand implements Runnable {
-    private static final long LOOK_MS = 100;
+    private static final long POLL_MS = 100;
     /** Time that the server gets to connect to Redis, before the command stops waiting. */
-    private static final long AWAY_NS = 1_000_000_000L;
+    private static final long UNREACHABLE_NS = 1_000_000_000L;
     /** Time for the archive to catch up with a part, while reading pauses. */
     private static final long PAUSED_NS = 3_000_000_000L;
 
@@ -67,25 +67,26 @@ final class AdoptCommand implements Runnable {
         String before = "";
         long sinceNs = System.nanoTime();
         while (true) {
-            AdoptedStreamText now = look(client, stream);
+            AdoptedStreamText now = describe(client, stream);
             if (now.isCaughtUp()) {
                 // The counts are exact only when everything is in the archive.
                 byte[] unused = StreamsCommand.call(client, "POST", Map.of(), "streams", stream, "fold");
-                return look(client, stream);
+                return describe(client, stream);
             }
             long stillNs = System.nanoTime() - sinceNs;
             if (!now.progress().equals(before)) {
                 before = now.progress();
                 sinceNs = System.nanoTime();
-            } else if ((now.isAway() && stillNs > AWAY_NS) || (now.isPaused() && stillNs > PAUSED_NS)) {
+            } else if ((now.isMissingOrUnreachable() && stillNs > UNREACHABLE_NS)
+                    || (now.isPaused() && stillNs > PAUSED_NS)) {
                 return now;
             }
             terminal.progress(now::progress);
-            Terminal.pause(LOOK_MS);
+            Terminal.pause(POLL_MS);
         }
     }
 
-    private static AdoptedStreamText look(TidemarkClient client, String stream) {
+    private static AdoptedStreamText describe(TidemarkClient client, String stream) {
         return new AdoptedStreamText(StreamsCommand.one(client, stream));
     }
 }

@@ -54,13 +54,13 @@ final class AdoptedStreamText {
     }
 
     /** True if there is no such key, or Redis can't be reached. */
-    boolean isAway() {
+    boolean isMissingOrUnreachable() {
         return state.equals("away");
     }
 
     /** True if the source is unreachable. A key that doesn't exist yet doesn't count as that. */
     boolean isUnreadable() {
-        return isAway() && !adopted.text("trouble", "").startsWith(NO_KEY);
+        return isMissingOrUnreachable() && !adopted.text("trouble", "").startsWith(NO_KEY);
     }
 
     /** True if a problem must be fixed before anything is read. */
@@ -84,7 +84,7 @@ final class AdoptedStreamText {
         String key = adopted.text("key", "");
         StringBuilder text = new StringBuilder(name + ": adopted from " + adopted.text("url", ""));
         text.append(key.equals(stream.text("stream")) ? "\n" : ", key " + Terminal.inLine(key) + "\n");
-        if (isAway()) {
+        if (isMissingOrUnreachable()) {
             text.append("  " + trouble() + "; what comes will be archived\n");
         } else {
             long trimmed = adopted.number("trimmed_before", 0);

@@ -67,7 +67,7 @@ final class GroupsCommand implements Runnable {
         throw CommandFailure.usage("a subcommand is missing: " + String.join(", ", SUBCOMMANDS));
     }
 
-    private <T> T ask(Named named, Function<Group, T> talk) {
+    private <T> T callGroup(Named named, Function<Group, T> talk) {
         return server.ask(client -> talk.apply(client.group(named.stream(), named.group())));
     }
 
@@ -110,7 +110,7 @@ final class GroupsCommand implements Runnable {
             terminal.print(JsonText.indent(server.ask(client -> call(client, "GET", named))) + "\n");
         } else {
             boolean showsFailures = wide || terminal.outIsTerminal();
-            boolean hasFailures = ask(
+            boolean hasFailures = callGroup(
                     named,
                     group -> printEvents(
                             dead ? group.deadLetters() : group.pendingEvents(),
@@ -155,7 +155,7 @@ final class GroupsCommand implements Runnable {
                     List<String> written) {
         Map<String, @Nullable Object> settings = GroupStart.in(
                 Arguments.settings(written == null ? List.of() : written), named.stream(), server, terminal);
-        boolean created = ask(named, group -> group.create(settings));
+        boolean created = callGroup(named, group -> group.create(settings));
         print(named, created ? "created" : settings.containsKey("after") ? "exists, and wasn't moved" : "exists");
     }
 
@@ -168,7 +168,7 @@ final class GroupsCommand implements Runnable {
         if (settings.containsKey("after")) {
             throw CommandFailure.usage("after counts only at creation; use 'tidemark groups move'");
         }
-        boolean unused = ask(named, group -> {
+        boolean unused = callGroup(named, group -> {
             // A mistyped name must not create a group.
             var unusedInfo = group.show();
             return group.create(settings);
@@ -186,7 +186,7 @@ final class GroupsCommand implements Runnable {
                                     + ". A date alone is UTC.")
                     String after) {
         String place = GroupStart.of(after, named.stream(), server, terminal);
-        GroupInfo moved = ask(named, group -> group.move(place));
+        GroupInfo moved = callGroup(named, group -> group.move(place));
         String position = moved.position();
         print(named, position == null ? "goes on with the earliest event" : "goes on after " + position);
         if (moved.pending() > 0) {
@@ -205,12 +205,12 @@ final class GroupsCommand implements Runnable {
                     @Nullable
                     List<String> ids) {
         if (delayed) {
-            report(named, ask(named, group -> group.retryWithDelayed(ids)), "dead or delayed event", "due again");
+            report(named, callGroup(named, group -> group.retryWithDelayed(ids)), "dead or delayed event", "due again");
             return;
         }
         report(
                 named,
-                ask(named, group -> ids == null ? group.retryAll() : group.retry(ids)),
+                callGroup(named, group -> ids == null ? group.retryAll() : group.retry(ids)),
                 "dead letter",
                 "due again");
     }
@@ -245,8 +245,8 @@ final class GroupsCommand implements Runnable {
                 && !terminal.agrees("Discard all " + kind + "s of the group '" + named.group() + "'?")) {
             throw CommandFailure.refused("nothing was discarded");
         }
-        report(named, ask(named, group -> acknowledgeListed(group, pending, ids)), kind, "discarded");
-        if (pending && ids == null && ask(named, Group::show).behindMs().orElse(0) > 0) {
+        report(named, callGroup(named, group -> acknowledgeListed(group, pending, ids)), kind, "discarded");
+        if (pending && ids == null && callGroup(named, Group::show).behindMs().orElse(0) > 0) {
             terminal.note(
                     "jobs that the group hasn't reached stay; 'tidemark groups move STREAM GROUP latest' skips them");
         }

@@ -10,7 +10,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.tier.BackupSource;
+import dev.tidemark.tier.backup.BackupSource;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -38,13 +38,13 @@ record HttpBackupSource(TidemarkClient client) implements BackupSource {
 
     @Override
     public Position fold(Part part) throws IOException {
-        return ask(
+        return translatingErrors(
                 () -> position(part, JsonFields.of(body(part, "POST", "fold")).text("watermark")));
     }
 
     @Override
     public End end(Part part) throws IOException {
-        return ask(() -> {
+        return translatingErrors(() -> {
             JsonFields seam = JsonFields.of(body(part, "GET", "seam"));
             return new End(
                     position(part, seam.text("frontier")),
@@ -59,7 +59,7 @@ record HttpBackupSource(TidemarkClient client) implements BackupSource {
 
     @Override
     public String record(Part part) throws IOException {
-        return ask(() -> new String(body(part, "GET", "record"), StandardCharsets.UTF_8));
+        return translatingErrors(() -> new String(body(part, "GET", "record"), StandardCharsets.UTF_8));
     }
 
     @Override
@@ -94,7 +94,7 @@ record HttpBackupSource(TidemarkClient client) implements BackupSource {
             query.put("after", part.id().generation().idText(after));
         }
         query.put("format", Integer.toString(StoredFormat.newest()));
-        return ask(() -> {
+        return translatingErrors(() -> {
             try {
                 return client.call("GET", query, "streams", stream, "segment");
             } catch (TidemarkException refused) {
@@ -146,7 +146,7 @@ record HttpBackupSource(TidemarkClient client) implements BackupSource {
         T send() throws IOException;
     }
 
-    private static <T> T ask(Request<T> request) throws IOException {
+    private static <T> T translatingErrors(Request<T> request) throws IOException {
         try {
             return request.send();
         } catch (TidemarkException e) {

@@ -1,10 +1,10 @@
 package dev.tidemark.cli;
 
-import dev.tidemark.cli.events.AppendCommand;
+import dev.tidemark.cli.append.AppendCommand;
+import dev.tidemark.cli.append.ImportCommand;
 import dev.tidemark.cli.events.ConsumeCommand;
 import dev.tidemark.cli.events.EraseCommand;
 import dev.tidemark.cli.events.ExportCommand;
-import dev.tidemark.cli.events.ImportCommand;
 import dev.tidemark.cli.events.ReadCommand;
 import dev.tidemark.cli.events.TailCommand;
 import dev.tidemark.cli.terminal.Arguments;

@@ -7,13 +7,13 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.server.config.ConfigurationException;
-import dev.tidemark.tier.BackupCheck;
-import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StoreUrl;
-import dev.tidemark.tier.WithDeleted;
+import dev.tidemark.tier.backup.BackupCheck;
+import dev.tidemark.tier.backup.Restore;
+import dev.tidemark.tier.backup.UndeletedView;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,14 +78,14 @@ final class RestoreCommand implements Callable<Integer> {
         long expired;
         try {
             ObjectStore store =
-                    WithDeleted.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
+                    UndeletedView.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
             List<String> leftOut = OfflineRestore.run(store, data, acceptsLoss, this::report, terminal::note);
             if (acceptsLoss) {
                 OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
             }
             leftOut.forEach(terminal::note);
             members = leftOut.size();
-            BackupRun.warning(store).ifPresent(terminal::note);
+            UnfinishedRunFile.warning(store).ifPresent(terminal::note);
             BackupCheck check = new BackupCheck(store);
             if (check.isOfShard()) {
                 terminal.note("this is one shard of a cluster; the streams of the others aren't restored");

@@ -16,13 +16,13 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineVerify;
 import dev.tidemark.server.config.ConfigurationException;
-import dev.tidemark.tier.BackupCheck;
-import dev.tidemark.tier.BackupRun;
-import dev.tidemark.tier.BackupSource;
 import dev.tidemark.tier.ClusterTier;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
+import dev.tidemark.tier.backup.BackupCheck;
+import dev.tidemark.tier.backup.BackupSource;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -193,7 +193,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     /** Checks a backup, or the tier of a server or shard. Returns false if the store lacks the requested streams. */
     private boolean backup(ObjectStore store) throws IOException {
-        BackupRun.warning(store).ifPresent(terminal::note);
+        UnfinishedRunFile.warning(store).ifPresent(terminal::note);
         BackupCheck check = new BackupCheck(store);
         checked = inShard.strip();
         if (stream == null) {

@@ -64,7 +64,7 @@ final class AppendBatch {
     }
 
     boolean mayShare() {
-        return bytes <= Lanes.PART_BYTES_MAX && events <= EVENTS_MAX && first.mayShare();
+        return bytes <= SharedRequests.PART_BYTES_MAX && events <= EVENTS_MAX && first.mayShare();
     }
 
     int events() {

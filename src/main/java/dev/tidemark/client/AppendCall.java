@@ -76,7 +76,7 @@ final class AppendCall {
 
     static AppendCall ofBody(String contentType, byte[] body, Expect expect) {
         int lines = 1;
-        for (int i = 0; i < Math.min(body.length, Lanes.PART_BYTES_MAX); i++) {
+        for (int i = 0; i < Math.min(body.length, SharedRequests.PART_BYTES_MAX); i++) {
             lines += body[i] == '\n' ? 1 : 0;
         }
         return new AppendCall(Kind.BODY, contentType, body, lines, expect);
@@ -105,7 +105,7 @@ final class AppendCall {
             return;
         }
         if (warning != null) {
-            var unused = Nodes.aside(warning);
+            var unused = Nodes.inBackground(warning);
         }
         sent.end(appended, failure);
     }

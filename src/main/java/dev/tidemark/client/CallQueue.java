@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallQueue {
     private final ProducerState state;
-    private final Writing writing;
+    private final ProducerResources writing;
     private final Predicate<AppendCall> joins;
 
     // guarded by this
@@ -28,7 +28,7 @@ final class CallQueue {
     private volatile @Nullable Thread holder;
 
     /** @param joins false for a call that must have a number of its own */
-    CallQueue(ProducerState state, Writing writing, Predicate<AppendCall> joins) {
+    CallQueue(ProducerState state, ProducerResources writing, Predicate<AppendCall> joins) {
         this.state = state;
         this.writing = writing;
         this.joins = joins;
@@ -77,7 +77,7 @@ final class CallQueue {
             AppendBatch batch = new AppendBatch(call);
             var unused = inTurn(() -> state.store(batch, state.offer(batch)));
         } else if (call.failure instanceof TidemarkException failure) {
-            throw state.toldToCaller(call, failure.with(failure.stored(), ""));
+            throw state.reportedToCaller(call, failure.with(failure.stored(), ""));
         }
         state.forgetCaller();
         return call.result();
@@ -96,7 +96,7 @@ final class CallQueue {
                 }
             }
             if (call.turn.complete(false)) {
-                throw state.toldToCaller(call, failure.with(TidemarkException.Stored.UNKNOWN, ""));
+                throw state.reportedToCaller(call, failure.with(TidemarkException.Stored.UNKNOWN, ""));
             }
             return call.turn.join();
         }
@@ -135,7 +135,7 @@ final class CallQueue {
 
     /** Offers the batch for a shared request, and returns true if it was accepted. The batch then needs no thread, unless that try fails. */
     private boolean offer(AppendBatch batch) {
-        Lanes.Part part = state.offer(batch);
+        SharedRequests.Part part = state.offer(batch);
         if (part != null) {
             part.whenEnded(() -> {
                 if (part.needsOwnRoute()) {
@@ -148,7 +148,7 @@ final class CallQueue {
         return part != null;
     }
 
-    private void store(AppendBatch batch, Lanes.@Nullable Part part) {
+    private void store(AppendBatch batch, SharedRequests.@Nullable Part part) {
         var unused = inTurn(() -> {
             boolean ended = true;
             try {

@@ -94,11 +94,11 @@ public final class Consume {
      * calls are running.
      */
     public Consume timeout(Duration limit) {
-        return new Consume(consumer, max, settings, untilDone, Tries.limit(limit), waitMax, concurrency);
+        return new Consume(consumer, max, settings, untilDone, RetryPolicy.limit(limit), waitMax, concurrency);
     }
 
     /** Limits the wait for a stream that doesn't exist, also with {@link #untilDone}. After this time the worker ends with status 404. */
     public Consume waiting(Duration atMost) {
-        return new Consume(consumer, max, settings, untilDone, timeout, Tries.limit(atMost), concurrency);
+        return new Consume(consumer, max, settings, untilDone, timeout, RetryPolicy.limit(atMost), concurrency);
     }
 }

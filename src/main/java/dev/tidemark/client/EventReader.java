@@ -53,7 +53,7 @@ public final class EventReader implements Iterator<Event>, AutoCloseable {
         try {
             while (next == null && !ended) {
                 byte[] line = lines.next();
-                next = TidemarkException.understood("the server sent what isn't an event", () -> take(line));
+                next = TidemarkException.parsing("the server sent what isn't an event", () -> take(line));
             }
         } catch (IOException e) {
             throw fail(http.lost(e));

@@ -104,7 +104,7 @@ public final class Follow {
      * that the token may not read, looks like one that hasn't begun.
      */
     public Follow waiting(Duration atMost) {
-        return new Follow(start, waiting().query, heartbeatSeconds, Tries.limit(atMost));
+        return new Follow(start, waiting().query, heartbeatSeconds, RetryPolicy.limit(atMost));
     }
 
     /** Sets the treatment of a slow subscriber; {@link Slow#ARCHIVE} by default. */

@@ -31,7 +31,7 @@ final class FollowConnection {
 
     private final Http http;
     private final BooleanSupplier isClosed;
-    private volatile @Nullable Inbox inbox;
+    private volatile @Nullable ResponseStream inbox;
     private boolean everGreeted;
     /** The number of 401s since the server last accepted a token. */
     private int refusals;
@@ -45,7 +45,7 @@ final class FollowConnection {
 
     /** Closes the current connection. Any thread. */
     void cut() {
-        Inbox open = inbox;
+        ResponseStream open = inbox;
         if (open != null) {
             open.close();
         }
@@ -58,7 +58,7 @@ final class FollowConnection {
     @Nullable
     TidemarkException once(HttpRequest.Builder request, long silenceMsMax, Receiver receiver) throws Exception {
         // The response's head comes with the first message, for which a busy server may take as long as for any other.
-        Inbox answer = new Inbox(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
+        ResponseStream answer = new ResponseStream(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
         inbox = answer;
         if (isClosed.getAsBoolean()) {
             return null;
@@ -82,7 +82,7 @@ final class FollowConnection {
         }
     }
 
-    private @Nullable TidemarkException listen(Inbox answer, Receiver receiver) throws Exception {
+    private @Nullable TidemarkException listen(ResponseStream answer, Receiver receiver) throws Exception {
         TidemarkException refused;
         try {
             refused = refusal(answer);
@@ -117,7 +117,7 @@ final class FollowConnection {
     }
 
     /** Waits for the response's head. Returns the failure if the response isn't an event stream, else null. */
-    private @Nullable TidemarkException refusal(Inbox answer) throws IOException {
+    private @Nullable TidemarkException refusal(ResponseStream answer) throws IOException {
         ResponseInfo head = answer.head();
         if (head == null) {
             return null;
@@ -129,7 +129,8 @@ final class FollowConnection {
         if (contentType.toLowerCase(Locale.ROOT).startsWith(Http.EVENT_STREAM)) {
             return null;
         }
-        // The cause is usually a wrong address, which the user should see at once. But if Tidemark has responded here before, this response came from something
+        // The cause is usually a wrong address, which the user should see at once. But if Tidemark has responded here
+        // before, this response came from something
         // in between, such as a network's sign-in page. That is temporary, so retry.
         return TidemarkException.of(
                 TidemarkException.NOT_UNDERSTOOD,
@@ -150,13 +151,13 @@ final class FollowConnection {
                 return unlessFinal(noToken);
             }
         }
-        if (mayPass(error)) {
+        if (isTransient(error)) {
             return error;
         }
         throw error;
     }
 
-    static boolean mayPass(TidemarkException error) {
+    static boolean isTransient(TidemarkException error) {
         return error.retryable() || error.status() >= 500 || error.status() == 408;
     }
 

@@ -60,11 +60,11 @@ public final class Group {
     public record Page(List<Pending> events, @Nullable String next) {}
 
     private final Http http;
-    private final Tries tries;
+    private final RetryPolicy tries;
     private final String stream;
     private final String name;
 
-    Group(Http http, Tries tries, String stream, String name) {
+    Group(Http http, RetryPolicy tries, String stream, String name) {
         this.http = http;
         this.tries = tries;
         this.stream = stream;
@@ -343,7 +343,7 @@ public final class Group {
     }
 
     private static <T> T read(HttpResponse<byte[]> answer, Function<JsonFields, T> reading) {
-        return TidemarkException.understood(
+        return TidemarkException.parsing(
                 "the answer isn't Tidemark's", () -> reading.apply(JsonFields.of(answer.body())));
     }
 

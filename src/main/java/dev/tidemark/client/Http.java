@@ -83,7 +83,7 @@ final class Http {
     }
 
     /** Copies a request that was built for another node, and addresses the copy to this node. Neither node's URL may have a path prefix. */
-    HttpRequest.Builder taken(HttpRequest.Builder request) {
+    HttpRequest.Builder readdressed(HttpRequest.Builder request) {
         URI address = request.build().uri();
         String query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
         return request.copy().uri(URI.create(standIn + address.getRawPath() + query));
@@ -258,7 +258,7 @@ final class Http {
      * @return the exchange, to be cancelled when the caller is done
      */
     CompletableFuture<HttpResponse<Void>> follow(
-            HttpClient with, @Nullable String token, HttpRequest.Builder request, Inbox inbox) {
+            HttpClient with, @Nullable String token, HttpRequest.Builder request, ResponseStream inbox) {
         CompletableFuture<HttpResponse<Void>> answer;
         try {
             answer = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM), token), inbox);
@@ -276,7 +276,7 @@ final class Http {
 
     /** Reads the failure from the head and the body of a response that isn't a success. */
     static TidemarkException refusal(ResponseInfo head, InputStream body) throws IOException {
-        return TidemarkException.ofAnswer(
+        return TidemarkException.ofResponse(
                 head.statusCode(), retryAfterMs(head.headers()), body.readNBytes(PROBLEM_BYTES_MAX));
     }
 
@@ -286,7 +286,7 @@ final class Http {
                 .filter(location -> head.statusCode() / 100 == 3)
                 .map(location -> ", a redirect to " + Reasons.plain(UserInfo.removed(location)))
                 .orElse("");
-        return TidemarkException.ofAnswer(
+        return TidemarkException.ofResponse(
                 head.statusCode(), retryAfterMs(head.headers()), body, redirect + throughProxy());
     }
 
@@ -351,9 +351,9 @@ final class Http {
             HttpResponse.BodyHandler<T> handler)
             throws IOException, InterruptedException {
         HttpClient with = client();
-        return with instanceof SocketHttpClient || (ownClient && !HeadWait.JDK_LIMITS_THE_BODY)
+        return with instanceof SocketHttpClient || (ownClient && !HeadTimeout.JDK_LIMITS_THE_BODY)
                 ? with.send(addressed(request.timeout(headWithin), token), handler)
-                : HeadWait.send(with, addressed(request, token), handler, headWithin);
+                : HeadTimeout.send(with, addressed(request, token), handler, headWithin);
     }
 
     // ---- failures

@@ -49,7 +49,7 @@ final class ManyParts {
 
         void failed(TidemarkException e) {
             failure = e;
-            inDoubt |= Tries.mayHaveStored(e);
+            inDoubt |= RetryPolicy.mayHaveStored(e);
         }
     }
 
@@ -83,15 +83,15 @@ final class ManyParts {
         open.forEach(part -> body.writeBytes(part.lines));
         try {
             byte[] response = post.apply(body.toByteArray());
-            return TidemarkException.understood(
+            return TidemarkException.parsing(
                     "the server's answer isn't an acknowledgement",
-                    () -> note(open, JsonFields.of(response).array("streams")));
+                    () -> recordOutcomes(open, JsonFields.of(response).array("streams")));
         } catch (TidemarkException e) {
             String outcomes = e.field("streams");
             if (outcomes != null) {
-                var unused = TidemarkException.understood(
+                var unused = TidemarkException.parsing(
                         "the server's answer isn't Tidemark's",
-                        () -> note(open, JsonFields.elements(outcomes.getBytes(StandardCharsets.UTF_8))));
+                        () -> recordOutcomes(open, JsonFields.elements(outcomes.getBytes(StandardCharsets.UTF_8))));
                 throw e;
             }
             TidemarkException all = e.status() == 404
@@ -117,7 +117,7 @@ final class ManyParts {
         return e;
     }
 
-    private ManyParts note(List<Part> sent, List<byte[]> outcomes) {
+    private ManyParts recordOutcomes(List<Part> sent, List<byte[]> outcomes) {
         if (outcomes.size() != sent.size()) {
             throw new JsonFields.Malformed("it has " + outcomes.size() + " streams instead of " + sent.size());
         }
@@ -128,7 +128,7 @@ final class ManyParts {
                 sent.get(i).appended = Appended.of(outcome);
             } else {
                 sent.get(i)
-                        .failed(TidemarkException.ofAnswer(
+                        .failed(TidemarkException.ofResponse(
                                 (int) JsonFields.of(problem).number("status", 0), 0, problem));
             }
         }

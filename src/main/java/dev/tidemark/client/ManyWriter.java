@@ -13,14 +13,14 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class ManyWriter {
     private final Http http;
-    private final Tries tries;
+    private final RetryPolicy tries;
     private final String id = "client-" + UUID.randomUUID();
     private final ReentrantLock oneAtATime = new ReentrantLock(true);
 
     // guarded by oneAtATime
     private long epoch;
 
-    ManyWriter(Http http, Tries tries) {
+    ManyWriter(Http http, RetryPolicy tries) {
         this.http = http;
         this.tries = tries;
     }

@@ -103,7 +103,7 @@ final class Nodes {
     }
 
     /** Runs a request on a daemon thread. */
-    static Future<?> aside(Runnable request) {
+    static Future<?> inBackground(Runnable request) {
         return SENDERS.submit(request);
     }
 }

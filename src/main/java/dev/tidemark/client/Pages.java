@@ -26,7 +26,7 @@ final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
         this.fetch = fetch;
         this.itemsOf = itemsOf;
         this.nextOf = nextOf;
-        items = turn();
+        items = fetchPage();
     }
 
     /**
@@ -54,8 +54,8 @@ final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
         return StreamSupport.stream(new Pages<>(fetch, itemsOf, nextOf), false);
     }
 
-    private Iterator<T> turn() {
-        return TidemarkException.understood("the answer isn't Tidemark's", () -> {
+    private Iterator<T> fetchPage() {
+        return TidemarkException.parsing("the answer isn't Tidemark's", () -> {
             JsonFields page = fetch.apply(next);
             next = nextOf.apply(page);
             return itemsOf.apply(page).iterator();
@@ -68,7 +68,7 @@ final class Pages<T> extends Spliterators.AbstractSpliterator<T> {
             if (next == null) {
                 return false;
             }
-            items = turn();
+            items = fetchPage();
         }
         action.accept(items.next());
         return true;

@@ -36,7 +36,13 @@ public final class Producer {
      * @param name null for a random id
      * @param joins false for a call that must have a number of its own
      */
-    Producer(Writing writing, String stream, @Nullable String name, long epoch, long seq, Predicate<AppendCall> joins) {
+    Producer(
+            ProducerResources writing,
+            String stream,
+            @Nullable String name,
+            long epoch,
+            long seq,
+            Predicate<AppendCall> joins) {
         this.stream = stream;
         id = name == null ? "client-" + UUID.randomUUID() : name;
         buffer = writing.buffer;

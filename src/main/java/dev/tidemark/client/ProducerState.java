@@ -32,8 +32,8 @@ final class ProducerState {
     private static final Duration RESEND_WITHIN = Duration.ofMinutes(10);
 
     final GenerationWatch generation;
-    private final Writing writing;
-    private final AppendWay way;
+    private final ProducerResources writing;
+    private final AppendRouter way;
     private final String stream;
     private final String id;
     /** True if the user has chosen the id. Another run of the program may then use that id with the next epoch. */
@@ -58,14 +58,14 @@ final class ProducerState {
     /** The time at which the tries of {@link #open} began. */
     private long openedNs;
 
-    ProducerState(Writing writing, String stream, String id, boolean isNamed, long epoch, long seq) {
+    ProducerState(ProducerResources writing, String stream, String id, boolean isNamed, long epoch, long seq) {
         this.writing = writing;
         this.stream = stream;
         this.id = id;
         this.isNamed = isNamed;
         this.epoch = epoch;
         this.seq = seq;
-        way = new AppendWay(writing.nodes, writing.lanes, stream);
+        way = new AppendRouter(writing.nodes, writing.lanes, stream);
         generation = new GenerationWatch(stream);
         // A header loses the spaces around its value.
         head = "{\"stream\":" + JsonText.quote(stream) + ",\"producer\":" + JsonText.quote(id.trim());
@@ -92,7 +92,7 @@ final class ProducerState {
     // ---- appends
 
     /** Begins the batch's first try in a shared request. Returns null if the batch must use its stream's own route. */
-    Lanes.@Nullable Part offer(AppendBatch batch) {
+    SharedRequests.@Nullable Part offer(AppendBatch batch) {
         if (open != null || generation.addsConditions() || !batch.mayShare() || !writing.lanes.wantParts()) {
             return null;
         }
@@ -100,7 +100,7 @@ final class ProducerState {
         String line = head + ",\"epoch\":" + epoch + ",\"seq\":" + seq + ",\"content_type\":"
                 + JsonText.quote(batch.first.contentType.trim()) + ",\"bytes\":" + body.length + "}\n";
         return writing.lanes.add(
-                new Lanes.Part(line.getBytes(StandardCharsets.UTF_8), body, batch.events(), lifetimes));
+                new SharedRequests.Part(line.getBytes(StandardCharsets.UTF_8), body, batch.events(), lifetimes));
     }
 
     /**
@@ -109,7 +109,7 @@ final class ProducerState {
      * @param shared the result of {@link #offer}
      * @return false if the calls must be sent again, in smaller batches
      */
-    boolean store(AppendBatch batch, Lanes.@Nullable Part shared) {
+    boolean store(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         AppendBatch doubted = open;
         if (doubted != null && !keepsSending) {
             TidemarkException unsent = TidemarkException.of(TidemarkException.IN_DOUBT, IN_DOUBT, false, null)
@@ -145,27 +145,27 @@ final class ProducerState {
      * Sends the batch. A server that has lost the last appends, as after a restore, refuses all further numbers of their epoch. With {@link #keepSending}, the
      * batch is then sent again under the next epoch.
      */
-    private Acknowledgement sendPastALoss(AppendBatch batch, Lanes.@Nullable Part shared) {
+    private Acknowledgement sendPastALoss(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         try {
             return send(batch, shared);
         } catch (TidemarkException e) {
             if (!keepsSending || !e.type().equals(SEQ_GAP)) {
                 throw e;
             }
-            warnAside("stream '" + stream + "' has lost appends that were acknowledged: " + e.detail());
+            warnInBackground("stream '" + stream + "' has lost appends that were acknowledged: " + e.detail());
             nextEpoch();
             return send(batch, null);
         }
     }
 
     /** Warns on another thread, because the receiver may append, and so must not run in the producer's turn. */
-    private void warnAside(String warning) {
+    private void warnInBackground(String warning) {
         Consumer<String> receiver = warn;
-        var unused = Nodes.aside(() -> receiver.accept(warning));
+        var unused = Nodes.inBackground(() -> receiver.accept(warning));
     }
 
     /** Fails a batch whose deadline has passed during an outage. Otherwise each batch of a full buffer would wait for the unreachable server again. */
-    private void refuseIfOverdue(AppendBatch batch, Lanes.@Nullable Part shared) {
+    private void refuseIfOverdue(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         TidemarkException outage = writing.outage;
         if (outage != null
                 && batch.calls.stream().allMatch(call -> call.sent != null && call.sent.isOverdue())
@@ -176,11 +176,11 @@ final class ProducerState {
         }
     }
 
-    private Acknowledgement send(AppendBatch batch, Lanes.@Nullable Part shared) {
-        AtomicReference<Lanes.@Nullable Part> first = new AtomicReference<>(shared);
+    private Acknowledgement send(AppendBatch batch, SharedRequests.@Nullable Part shared) {
+        AtomicReference<SharedRequests.@Nullable Part> first = new AtomicReference<>(shared);
         try {
             return writing.tries.append(within -> {
-                Lanes.Part part = first.getAndSet(null);
+                SharedRequests.Part part = first.getAndSet(null);
                 return part == null
                         ? onOwnRoute(batch, within)
                         : writing.lanes.await(part, within, left -> onOwnRoute(batch, left));
@@ -234,7 +234,7 @@ final class ProducerState {
     // ---- doubt
 
     /** Records the failure that this thread's call gets. Each caller of a joined append may then resend or abandon it, as if the append were its own. */
-    TidemarkException toldToCaller(AppendCall call, TidemarkException failure) {
+    TidemarkException reportedToCaller(AppendCall call, TidemarkException failure) {
         forgetCaller();
         if (failure.stored() == Stored.UNKNOWN && !failure.type().equals(TidemarkException.RECREATED)) {
             hadUnsettled = true;
@@ -263,7 +263,7 @@ final class ProducerState {
             try {
                 Runnable warning = acknowledged(doubted, send(doubted, null));
                 if (warning != null) {
-                    var unused = Nodes.aside(warning);
+                    var unused = Nodes.inBackground(warning);
                 }
                 return;
             } catch (TidemarkException e) {

@@ -32,7 +32,7 @@ public record StreamTail(
                 entry.has("unread") ? OptionalLong.of(entry.number("unread", 0)) : OptionalLong.empty(),
                 problem == null
                         ? null
-                        : TidemarkException.ofAnswer(
+                        : TidemarkException.ofResponse(
                                 (int) JsonFields.of(problem).number("status", 0), 0, problem));
     }
 }

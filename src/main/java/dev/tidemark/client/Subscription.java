@@ -192,7 +192,7 @@ public final class Subscription implements AutoCloseable {
     }
 
     static JsonFields fieldsOf(byte[] message) {
-        return TidemarkException.understood(NOT_THE_PROTOCOL, () -> JsonFields.of(message));
+        return TidemarkException.parsing(NOT_THE_PROTOCOL, () -> JsonFields.of(message));
     }
 
     /** Handles one message. Returns the error if the server sent one, else null. */
@@ -213,7 +213,7 @@ public final class Subscription implements AutoCloseable {
         switch (type) {
             case "hello" -> hello(fields);
             case ServerSentEvents.UNNAMED -> {
-                Event event = TidemarkException.understood(NOT_THE_PROTOCOL, () -> new Event(fields, json));
+                Event event = TidemarkException.parsing(NOT_THE_PROTOCOL, () -> new Event(fields, json));
                 // The message "finished" follows the finish.
                 if (!event.isFinish()) {
                     subscriber.event(event);

@@ -40,7 +40,7 @@ public final class Subscriptions implements AutoCloseable {
     private final Queue<Member> members = new ConcurrentLinkedQueue<>();
 
     private final Map<String, Subscription> byName = new ConcurrentHashMap<>();
-    private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+    private final Set<String> awaitingHello = ConcurrentHashMap.newKeySet();
 
     // used only by this object's thread
     private final Map<String, Member> listening = new HashMap<>();
@@ -163,11 +163,11 @@ public final class Subscriptions implements AutoCloseable {
     /** Makes one connection, and listens until its end. */
     private void follow(List<Member> due) throws Exception {
         listening.clear();
-        unanswered.clear();
+        awaitingHello.clear();
         for (Member member : due) {
             member.isAsked = true;
             listening.put(member.name, member);
-            unanswered.add(member.name);
+            awaitingHello.add(member.name);
         }
         Follow keenest = due.stream()
                 .map(member -> member.from)
@@ -200,7 +200,7 @@ public final class Subscriptions implements AutoCloseable {
     private void cutWhenOutdated(CompletableFuture<Void> over, long openedNs) {
         CompletableFuture.delayedExecutor(RECONNECT_MS, TimeUnit.MILLISECONDS, Runnable::run)
                 .execute(() -> {
-                    boolean isGreeting = !unanswered.isEmpty() && System.nanoTime() - openedNs < GREETING_NS;
+                    boolean isGreeting = !awaitingHello.isEmpty() && System.nanoTime() - openedNs < GREETING_NS;
                     boolean hasChanged = members.stream()
                             .anyMatch(member -> member.subscription.closed() || (!member.isAsked && member.isDue()));
                     if (hasChanged && !isGreeting && over.complete(null)) {
@@ -223,13 +223,13 @@ public final class Subscriptions implements AutoCloseable {
         if (member == null) {
             return null;
         }
-        unanswered.remove(member.name);
+        awaitingHello.remove(member.name);
         if (error == null) {
             call(member, () -> deliver(member.subscription, type, fields, message.data()));
             if (type.equals("finished")) {
                 end(member, null);
             }
-        } else if (FollowConnection.mayPass(error)) {
+        } else if (FollowConnection.isTransient(error)) {
             long waitMs = member.subscription.pauseMs(error);
             pause(member, error, waitMs, System.nanoTime() + waitMs * 1_000_000);
         } else {

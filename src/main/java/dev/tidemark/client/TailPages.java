@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 /** Fetches the pages of one call for the tails of many streams. Not thread-safe. */
 final class TailPages {
     private final Http http;
-    private final Tries tries;
+    private final RetryPolicy tries;
     private final Map<String, String> query;
     private final Map<String, String> cursors = new HashMap<>();
 
-    TailPages(Http http, Tries tries, int n, View view) {
+    TailPages(Http http, RetryPolicy tries, int n, View view) {
         this.http = http;
         this.tries = tries;
         query = Map.of("n", Integer.toString(n), "view", view.text());
@@ -90,11 +90,11 @@ final class TailPages {
     private List<StreamTail> withRetries(JsonFields page) {
         Map<String, StreamTail> entries = new LinkedHashMap<>();
         Map<String, TidemarkException> open = new HashMap<>();
-        note(page, entries, open);
+        recordEntries(page, entries, open);
         try {
             boolean unused = open.isEmpty()
                     || tries.call(within -> {
-                        note(page(request(open.keySet()), within), entries, open);
+                        recordEntries(page(request(open.keySet()), within), entries, open);
                         if (!open.isEmpty()) {
                             throw open.values().iterator().next();
                         }
@@ -108,7 +108,8 @@ final class TailPages {
         return List.copyOf(entries.values());
     }
 
-    private static void note(JsonFields page, Map<String, StreamTail> entries, Map<String, TidemarkException> open) {
+    private static void recordEntries(
+            JsonFields page, Map<String, StreamTail> entries, Map<String, TidemarkException> open) {
         for (JsonFields fields : page.objects("streams")) {
             StreamTail entry = StreamTail.of(fields);
             entries.put(entry.stream(), entry);

@@ -51,7 +51,7 @@ final class TailPhases {
     }
 
     /** A request about some members, with its tries and its response. */
-    private static final class Question {
+    private static final class MemberQuery {
         final Http owner;
         final List<Integer> members;
         final Map<String, String> query;
@@ -61,7 +61,7 @@ final class TailPhases {
         @Nullable
         Reply answered;
 
-        Question(Http owner, List<Integer> members, Map<String, String> query) {
+        MemberQuery(Http owner, List<Integer> members, Map<String, String> query) {
             this.owner = owner;
             this.members = members;
             this.query = query;
@@ -74,7 +74,7 @@ final class TailPhases {
 
     /** One try of a request, at one node. */
     private final class Sent {
-        final Question question;
+        final MemberQuery question;
         final Http node;
         final HttpRequest.Builder request;
 
@@ -85,7 +85,7 @@ final class TailPhases {
         @Nullable
         Future<?> thread;
 
-        Sent(Question question, Http node) {
+        Sent(MemberQuery question, Http node) {
             this.question = question;
             this.node = node;
             request = node.request(question.query, "streams", stream, "tail");
@@ -96,7 +96,7 @@ final class TailPhases {
             // The request outlasts the phase, so that silence isn't mistaken for a failure.
             Duration within = Duration.ofNanos(Math.max(0, untilNs - nodes.time.nowNs()) + ns(LATE_MS));
             String generation = layout.generation();
-            thread = Nodes.aside(() ->
+            thread = Nodes.inBackground(() ->
                     replies.add(reply(() -> node.finish(fetch, request, within).body(), generation)));
         }
 
@@ -120,7 +120,7 @@ final class TailPhases {
 
     /** A node's response, or a failure without fields. */
     private record Reply(
-            Question question,
+            MemberQuery question,
             Http node,
             JsonFields fields,
             @Nullable TidemarkException failure) {}
@@ -130,10 +130,10 @@ final class TailPhases {
     private final Nodes nodes;
     private final String stream;
     private final Map<Http, List<Integer>> owners;
-    private final boolean justTold;
+    private final boolean isLayoutFresh;
     private final long slowNs;
     private final long endNs;
-    private Layout layout;
+    private SpreadLayout layout;
 
     /**
      * @param owners the members of each node
@@ -141,12 +141,17 @@ final class TailPhases {
      * @param within greatest time of the try
      */
     TailPhases(
-            Nodes nodes, String stream, Layout layout, Map<Http, List<Integer>> owners, long beganNs, Duration within) {
+            Nodes nodes,
+            String stream,
+            SpreadLayout layout,
+            Map<Http, List<Integer>> owners,
+            long beganNs,
+            Duration within) {
         this.nodes = nodes;
         this.stream = stream;
         this.layout = layout;
         this.owners = owners;
-        justTold = layout.toldNs() - beganNs > 0;
+        isLayoutFresh = layout.receivedNs() - beganNs > 0;
         long timeoutNs = Math.min(ns(layout.timeoutMs() + GRACE_MS), within.toNanos());
         slowNs = nodes.time.nowNs() + Math.min(ns(SLOW_MS), timeoutNs / 4);
         endNs = beganNs + timeoutNs;
@@ -157,7 +162,7 @@ final class TailPhases {
     }
 
     /** The layout, updated with the owners that the responses have named. */
-    Layout layout() {
+    SpreadLayout layout() {
         return layout;
     }
 
@@ -165,16 +170,16 @@ final class TailPhases {
      * @throws JsonFields.Malformed if a response doesn't have the expected form
      */
     Tail read(int n) throws GivenUp {
-        List<Question> questions = new ArrayList<>();
+        List<MemberQuery> questions = new ArrayList<>();
         owners.forEach((owner, members) -> {
             Map<String, String> query = new LinkedHashMap<>();
             query.put("member", members.stream().map(String::valueOf).collect(Collectors.joining(",")));
             query.put("n", Integer.toString(n));
             query.put("keys", "true");
-            questions.add(new Question(owner, members, query));
+            questions.add(new MemberQuery(owner, members, query));
         });
         List<Reply> replies = ask(questions, true);
-        if (replies.isEmpty() && questions.stream().noneMatch(Question::isOpen)) {
+        if (replies.isEmpty() && questions.stream().noneMatch(MemberQuery::isOpen)) {
             throw new GivenUp();
         }
         Map<Integer, JsonFields> keys = new HashMap<>();
@@ -192,7 +197,7 @@ final class TailPhases {
     /** Fetches each member's chosen events from the node that returned its keys. */
     private Tail fetch(TailChoice choice, List<Reply> keys) throws GivenUp {
         Map<Integer, TailChoice.Run> runs = choice.runs();
-        List<Question> questions = new ArrayList<>();
+        List<MemberQuery> questions = new ArrayList<>();
         for (Reply reply : keys) {
             List<Integer> winners =
                     reply.question.members.stream().filter(runs::containsKey).toList();
@@ -213,12 +218,12 @@ final class TailPhases {
         return choice.tail(payloads, silent);
     }
 
-    private static Question between(Http node, List<Integer> members, Map<Integer, TailChoice.Run> runs) {
+    private static MemberQuery between(Http node, List<Integer> members, Map<Integer, TailChoice.Run> runs) {
         String pairs = members.stream()
                 .map(runs::get)
                 .map(run -> Ids.text(run.first()) + "-" + Ids.text(run.last()))
                 .collect(Collectors.joining(","));
-        return new Question(node, members, Map.of("between", pairs));
+        return new MemberQuery(node, members, Map.of("between", pairs));
     }
 
     // ---- one phase
@@ -228,14 +233,14 @@ final class TailPhases {
      *
      * @param hedges true to ask a second node if an owner is slow
      */
-    private List<Reply> ask(List<Question> questions, boolean hedges) throws GivenUp {
+    private List<Reply> ask(List<MemberQuery> questions, boolean hedges) throws GivenUp {
         BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
         long untilNs = nodes.time.nowNs() + Math.max(ns(LATE_MS), endNs - nodes.time.nowNs());
         List<Reply> answers = new ArrayList<>();
         try {
             askOwners(questions, untilNs, replies);
             boolean beforeHedge = hedges;
-            while (questions.stream().anyMatch(Question::isOpen)) {
+            while (questions.stream().anyMatch(MemberQuery::isOpen)) {
                 Reply reply = replies.poll((beforeHedge ? slowNs : untilNs) - nodes.time.nowNs(), TimeUnit.NANOSECONDS);
                 if (reply == null && !beforeHedge) {
                     break;
@@ -259,9 +264,9 @@ final class TailPhases {
     }
 
     /** Sends all requests before reading any response. */
-    private void askOwners(List<Question> questions, long untilNs, BlockingQueue<Reply> replies) {
+    private void askOwners(List<MemberQuery> questions, long untilNs, BlockingQueue<Reply> replies) {
         List<Sent> begun = new ArrayList<>();
-        for (Question question : questions) {
+        for (MemberQuery question : questions) {
             Sent sent = sent(question, question.owner);
             sent.fetch = sent.node.tryToBegin(sent.request);
             if (sent.fetch != null) {
@@ -290,7 +295,7 @@ final class TailPhases {
             return;
         }
         // A refusal usually means that the stream was deleted. If the layout is new, another server has that address.
-        if (failure.retryable() ? failure.status() == 0 : justTold) {
+        if (failure.retryable() ? failure.status() == 0 : isLayoutFresh) {
             nodes.avoid(reply.node);
         }
         if (nodes.time.nowNs() - slowNs < 0) {
@@ -299,7 +304,7 @@ final class TailPhases {
     }
 
     /** Repeats a request at the client's own URL, or at another owner if that URL was asked first. */
-    private void sendAgain(Question question, long untilNs, BlockingQueue<Reply> replies) {
+    private void sendAgain(MemberQuery question, long untilNs, BlockingQueue<Reply> replies) {
         Http second = question.owner.equals(nodes.home)
                 ? owners.keySet().stream()
                         .filter(node -> !node.equals(nodes.home))
@@ -311,7 +316,7 @@ final class TailPhases {
         }
     }
 
-    private Sent sent(Question question, Http node) {
+    private Sent sent(MemberQuery question, Http node) {
         Sent sent = new Sent(question, node);
         question.sent.add(sent);
         return sent;
@@ -319,7 +324,7 @@ final class TailPhases {
 
     /** Parses a response, and throws unless it is about this generation of the stream. */
     static JsonFields fields(byte[] answer, String generation) {
-        return TidemarkException.understood("the answer isn't about this stream", () -> {
+        return TidemarkException.parsing("the answer isn't about this stream", () -> {
             JsonFields fields = JsonFields.of(answer);
             if (!generation.equals(fields.text("generation"))) {
                 throw new JsonFields.Malformed("another generation");

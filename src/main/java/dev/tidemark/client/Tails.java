@@ -27,11 +27,12 @@ final class Tails {
     private static final int LAYOUT_BYTES_MAX = 1 << 20;
 
     /** The server's response: the tail, or else the owners. */
-    private record Answer<T>(@Nullable T tail, @Nullable JsonFields owners) {}
+    private record TailOrOwners<T>(
+            @Nullable T tail, @Nullable JsonFields owners) {}
 
     private final Nodes nodes;
     private final Http home;
-    private final Map<String, Layout> layouts = new ConcurrentHashMap<>();
+    private final Map<String, SpreadLayout> layouts = new ConcurrentHashMap<>();
 
     Tails(Nodes nodes) {
         this.nodes = nodes;
@@ -42,11 +43,11 @@ final class Tails {
     Matches tail(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, tail -> new Matches(tail, 0), request -> {
             byte[] body = home.call(request, within).body();
-            return TidemarkException.understood(NOT_A_TAIL, () -> {
+            return TidemarkException.parsing(NOT_A_TAIL, () -> {
                 JsonFields fields = JsonFields.of(body);
                 return fields.has("events")
-                        ? new Answer<>(new Matches(Tail.of(fields), EventReader.incomparableIn(fields)), null)
-                        : new Answer<Matches>(null, fields);
+                        ? new TailOrOwners<>(new Matches(Tail.of(fields), EventReader.incomparableIn(fields)), null)
+                        : new TailOrOwners<Matches>(null, fields);
             });
         });
     }
@@ -58,11 +59,11 @@ final class Tails {
                     home.begin(request.header("Accept", Http.NDJSON), range.headWithin(within), range.body());
             if (answer.request().headers().firstValue(DIRECT).isEmpty()
                     || !answer.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
-                return new Answer<>(answer.body(), null);
+                return new TailOrOwners<>(answer.body(), null);
             }
             try (InputStream in = answer.body()) {
                 byte[] body = in.readNBytes(LAYOUT_BYTES_MAX);
-                return new Answer<>(null, TidemarkException.understood(NOT_A_TAIL, () -> JsonFields.of(body)));
+                return new TailOrOwners<>(null, TidemarkException.parsing(NOT_A_TAIL, () -> JsonFields.of(body)));
             } catch (IOException e) {
                 throw home.lost(e);
             }
@@ -74,18 +75,18 @@ final class Tails {
             ReadRange range,
             Duration within,
             Function<Tail, T> form,
-            Function<HttpRequest.Builder, Answer<T>> ask) {
+            Function<HttpRequest.Builder, TailOrOwners<T>> ask) {
         int n = nodes.enabled ? range.plainTail() : -1;
         if (n >= 0) {
             long beganNs = nodes.time.nowNs();
-            Layout layout = layouts.get(stream);
+            SpreadLayout layout = layouts.get(stream);
             if (layout == null) {
-                Answer<T> answer = ask.apply(range.request(home, stream).header(DIRECT, "true"));
+                TailOrOwners<T> answer = ask.apply(range.request(home, stream).header(DIRECT, "true"));
                 JsonFields owners = answer.owners;
                 if (owners == null) {
                     return tailOf(answer);
                 }
-                layout = TidemarkException.understood(NOT_A_TAIL, () -> Layout.of(owners, nodes.time.nowNs()));
+                layout = TidemarkException.parsing(NOT_A_TAIL, () -> SpreadLayout.of(owners, nodes.time.nowNs()));
                 Nodes.putBounded(layouts, stream, layout);
             }
             Tail tail = direct(stream, layout, n, beganNs, within);
@@ -96,7 +97,7 @@ final class Tails {
         return tailOf(ask.apply(range.request(home, stream)));
     }
 
-    private static <T> T tailOf(Answer<T> answer) {
+    private static <T> T tailOf(TailOrOwners<T> answer) {
         T tail = answer.tail;
         if (tail == null) {
             throw TidemarkException.of(TidemarkException.NOT_UNDERSTOOD, NOT_A_TAIL + ": no events in it", false, null);
@@ -105,13 +106,13 @@ final class Tails {
     }
 
     /** Reads the tail from the members' owners. Returns null if the server must merge. */
-    private @Nullable Tail direct(String stream, Layout layout, int n, long beganNs, Duration within) {
+    private @Nullable Tail direct(String stream, SpreadLayout layout, int n, long beganNs, Duration within) {
         Map<Http, List<Integer>> owners = new LinkedHashMap<>();
         for (int member = 0; member < layout.owners().size(); member++) {
             String url = layout.owners().get(member);
             Http node = url.isEmpty() ? home : nodes.at(url);
             if (node == null) {
-                if (beganNs - layout.toldNs() >= Nodes.AVOID_NS) {
+                if (beganNs - layout.receivedNs() >= Nodes.AVOID_NS) {
                     layouts.remove(stream);
                 }
                 return null;

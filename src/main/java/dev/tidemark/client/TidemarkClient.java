@@ -35,21 +35,23 @@ public final class TidemarkClient implements AutoCloseable {
     private static final Predicate<TidemarkException> ALWAYS = failed -> true;
 
     private final Http http;
-    private final Tries tries;
+    private final RetryPolicy tries;
     private final Tails tails;
     private final ManyWriter many;
-    private final Writing writing;
+    private final ProducerResources writing;
     private final Predicate<AppendCall> joins;
 
     private TidemarkClient(Builder builder, Time time) {
         http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
-        tries = new Tries(time, builder.deadline, builder.answerWithin, builder.retryIf);
+        tries = new RetryPolicy(time, builder.deadline, builder.answerWithin, builder.retryIf);
         Nodes nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
         many = new ManyWriter(http, tries);
         boolean shares = builder.shareRequests;
-        Lanes lanes = new Lanes(http, time, Collections.min(List.of(builder.answerWithin, builder.deadline)), shares);
-        writing = new Writing(nodes, tries, lanes, new SendBuffer(builder.bufferBytes, builder.deadline, time));
+        SharedRequests lanes = new SharedRequests(
+                http, time, Collections.min(List.of(builder.answerWithin, builder.deadline)), shares);
+        writing =
+                new ProducerResources(nodes, tries, lanes, new SendBuffer(builder.bufferBytes, builder.deadline, time));
         boolean callersDecide = !ALWAYS.equals(builder.retryIf);
         joins = call -> call.sent != null || (shares && !callersDecide);
     }
@@ -556,7 +558,7 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     private static <T> T understood(HttpResponse<byte[]> answer, Function<byte[], T> reading) {
-        return TidemarkException.understood("the answer isn't Tidemark's", () -> reading.apply(answer.body()));
+        return TidemarkException.parsing("the answer isn't Tidemark's", () -> reading.apply(answer.body()));
     }
 
     /** The server's URL. */

@@ -101,7 +101,7 @@ public final class TidemarkException extends RuntimeException {
      *
      * @param otherwise message of the exception if the data don't have the expected form
      */
-    static <T extends @Nullable Object> T understood(String otherwise, Supplier<T> reading) {
+    static <T extends @Nullable Object> T parsing(String otherwise, Supplier<T> reading) {
         try {
             return reading.get();
         } catch (JsonFields.Malformed e) {
@@ -114,21 +114,21 @@ public final class TidemarkException extends RuntimeException {
      *
      * @param retryAfterMs pause that the server asks for, milliseconds
      */
-    static TidemarkException ofAnswer(int status, long retryAfterMs, byte[] body) {
-        return ofAnswer(status, retryAfterMs, body, "");
+    static TidemarkException ofResponse(int status, long retryAfterMs, byte[] body) {
+        return ofResponse(status, retryAfterMs, body, "");
     }
 
     /**
      * @param way a phrase about the request's redirect or proxy, for the message of a response that isn't Tidemark's
      */
-    static TidemarkException ofAnswer(int status, long retryAfterMs, byte[] body, String way) {
+    static TidemarkException ofResponse(int status, long retryAfterMs, byte[] body, String way) {
         try {
             JsonFields fields = JsonFields.of(body);
             return ofProblem(status, fields.text("type", "about:blank"), retryAfterMs, fields);
         } catch (JsonFields.Malformed e) {
             String detail = "the server, or something before it, answered with HTTP status " + status + way;
             return new TidemarkException(
-                    status, "about:blank", detail, mayPass(status), null, retryAfterMs, null, null);
+                    status, "about:blank", detail, isTransient(status), null, retryAfterMs, null, null);
         }
     }
 
@@ -140,14 +140,14 @@ public final class TidemarkException extends RuntimeException {
     private static TidemarkException ofProblem(int status, String type, long retryAfterMs, JsonFields fields) {
         String title = fields.text("title", "refused");
         String detail = fields.text("detail", title);
-        boolean retryable = fields.has("retryable") ? fields.isTrue("retryable") : mayPass(status);
+        boolean retryable = fields.has("retryable") ? fields.isTrue("retryable") : isTransient(status);
         Stored stored =
                 fields.has("stored") ? fields.text("stored", "").equals("no") ? Stored.NO : Stored.UNKNOWN : null;
         long waitMs = Math.max(retryAfterMs, Math.min(RETRY_AFTER_MS_MAX, fields.number("retry_after_ms", 0)));
         return new TidemarkException(status, type, detail, retryable, stored, waitMs, fields, null);
     }
 
-    private static boolean mayPass(int status) {
+    private static boolean isTransient(int status) {
         return status == 429 || (status >= 502 && status <= 504);
     }
 

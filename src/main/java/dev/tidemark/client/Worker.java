@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may call the methods.
  */
 public final class Worker implements AutoCloseable {
-    private static final long LOOK_MS = 200;
+    private static final long POLL_MS = 200;
 
     final TroubleWatch trouble;
     private final String consumer;
@@ -68,7 +68,7 @@ public final class Worker implements AutoCloseable {
         }
         // A handler that has called System.exit waits for the shutdown hooks, and this may be one.
         while (!done.handle((none, reportedToTheHandler) -> true)
-                .completeOnTimeout(false, LOOK_MS, TimeUnit.MILLISECONDS)
+                .completeOnTimeout(false, POLL_MS, TimeUnit.MILLISECONDS)
                 .join()) {
             if (loops.stream().allMatch(WorkerLoop::hasEndedOrExits)) {
                 loops.forEach(WorkerLoop::acknowledgeAtExit);

@@ -44,7 +44,7 @@ final class WorkerLoop {
     private record Failure(Event event, Throwable why) {}
 
     private final Worker worker;
-    private final Group patient;
+    private final Group retryingGroup;
     private final Group group;
     private final String consumer;
     private final Consume options;
@@ -68,15 +68,15 @@ final class WorkerLoop {
     /** The take that was waiting when the worker was closed. */
     private @Nullable Future<?> lateTake;
 
-    private @Nullable Thread keeper;
+    private @Nullable Thread extender;
 
     // written by the worker's thread, read by any
-    private volatile Holding holding = new Holding(List.of());
+    private volatile TakenEvents holding = new TakenEvents(List.of());
     private volatile CompletableFuture<Group.Taken> waiting = new CompletableFuture<>();
 
     WorkerLoop(Worker worker, String consumer, Group group, Consume options, Handler handler) {
         this.worker = worker;
-        patient = group;
+        retryingGroup = group;
         this.group = group.tryingOnce();
         this.options = options;
         this.handler = handler;
@@ -158,15 +158,15 @@ final class WorkerLoop {
     private void work() throws Exception {
         settings = join().settings();
         long extendMs = extendMs(settings.getOrDefault("ack_wait", ""));
-        keeper = daemon(() -> keep(extendMs), "tidemark-extend " + consumer);
-        keeper.start();
+        extender = daemon(() -> extendPeriodically(extendMs), "tidemark-extend " + consumer);
+        extender.start();
         worker.joined(this);
         boolean foundNone = false;
         while (!isClosed()) {
             // Only a take that doesn't wait carries acknowledgements, so that their response comes at once.
             Duration wait = !foundNone ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
-            Group.Taken taken = persist(() -> take(wait));
-            holding = new Holding(taken.events());
+            Group.Taken taken = retry(() -> take(wait));
+            holding = new TakenEvents(taken.events());
             for (Gap gap : taken.gaps()) {
                 handler.gap(gap);
             }
@@ -176,7 +176,7 @@ final class WorkerLoop {
                 return;
             }
             foundNone = taken.events().isEmpty() && !taken.more();
-            if (foundNone && options.untilDone && isDone(persist(group::show))) {
+            if (foundNone && options.untilDone && isDone(retry(group::show))) {
                 return;
             }
             for (Event event = holding.next(); event != null && !isClosed(); event = holding.next()) {
@@ -198,7 +198,7 @@ final class WorkerLoop {
         long beganNs = System.nanoTime();
         while (true) {
             try {
-                return persist(() -> group.join(wanted));
+                return retry(() -> group.join(wanted));
             } catch (TidemarkException e) {
                 if ((options.untilDone && waitMax == null)
                         || e.status() != 404
@@ -225,7 +225,8 @@ final class WorkerLoop {
 
     private Group.Taken take(Duration wait) {
         if (unseen != Unseen.NONE) {
-            // Release the unseen events first. Otherwise an ordered group would deliver later events to their holder before them.
+            // Release the unseen events first. Otherwise an ordered group would deliver later events to their holder
+            // before them.
             acknowledge(group, holding);
             releases.allHeld(unseen == Unseen.OF_AN_EARLIER_RUN);
         }
@@ -251,7 +252,7 @@ final class WorkerLoop {
         if (isClosed()) {
             throw new Closed();
         }
-        Future<?> request = Nodes.aside(() -> {
+        Future<?> request = Nodes.inBackground(() -> {
             try {
                 Group.Taken taken = group.take(consumer, options.max, wait);
                 if (!answer.complete(taken)) {
@@ -299,7 +300,7 @@ final class WorkerLoop {
      * later ones are dropped.
      */
     private void refuse(Event event, Exception why) throws Exception {
-        boolean dead = persist(() -> {
+        boolean dead = retry(() -> {
             acknowledge(group, holding);
             return releases.failed(event, why, settings, false);
         });
@@ -308,14 +309,14 @@ final class WorkerLoop {
         if (dead) {
             handler.onDeadLetter(event, why);
         }
-        var unused = persist(() -> {
+        var unused = retry(() -> {
             extend(holding);
             return holding;
         });
     }
 
     /** Makes a call until it succeeds, or fails for good. */
-    private <T> T persist(Supplier<T> call) throws Exception {
+    private <T> T retry(Supplier<T> call) throws Exception {
         Backoff backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, new SplittableRandom());
         while (true) {
             if (!connected && isClosed()) {
@@ -330,7 +331,7 @@ final class WorkerLoop {
                 }
                 return result;
             } catch (TidemarkException e) {
-                if (!mayPass(e)) {
+                if (!isTransient(e)) {
                     throw e;
                 }
                 pause(e, Math.min(e.retryAfterMs(), LONGEST_PAUSE_MS) + backoff.nextMs());
@@ -342,7 +343,7 @@ final class WorkerLoop {
      * True if a retry may help. An unreadable response usually means a wrong address. But if Tidemark has responded here before, the response was cut off or
      * came from a proxy.
      */
-    private boolean mayPass(TidemarkException e) {
+    private boolean isTransient(TidemarkException e) {
         return e.retryable()
                 || e.status() >= 500
                 || e.status() == 408
@@ -360,10 +361,10 @@ final class WorkerLoop {
     /** Acknowledges the handled events, with retries until the client's deadline, and releases the others. */
     private void leave() throws Exception {
         try {
-            acknowledge(patient, holding);
-            if (keeper != null && unseen != Unseen.OF_AN_EARLIER_RUN) {
-                keeper.join(LATE_MS * LATE_WAITS_MAX);
-                giveBack();
+            acknowledge(retryingGroup, holding);
+            if (extender != null && unseen != Unseen.OF_AN_EARLIER_RUN) {
+                extender.join(LATE_MS * LATE_WAITS_MAX);
+                releaseRest();
             }
         } finally {
             if (lateTake != null) {
@@ -375,7 +376,7 @@ final class WorkerLoop {
         }
     }
 
-    private void giveBack() throws InterruptedException {
+    private void releaseRest() throws InterruptedException {
         boolean forget = options.consumer == null;
         try {
             if (unreported != null) {
@@ -406,10 +407,10 @@ final class WorkerLoop {
     // ---- the second thread
 
     /** While the handler works through a take, periodically acknowledges the handled events and extends the others. */
-    private void keep(long everyMs) {
+    private void extendPeriodically(long everyMs) {
         try {
             while (!over.await(everyMs, TimeUnit.MILLISECONDS)) {
-                Holding now = holding;
+                TakenEvents now = holding;
                 try {
                     if (now.next() != null) {
                         extend(now);
@@ -426,7 +427,7 @@ final class WorkerLoop {
 
     // ---- both threads
 
-    private static void acknowledge(Group in, Holding events) {
+    private static void acknowledge(Group in, TakenEvents events) {
         List<String> ids = events.handled();
         if (!ids.isEmpty()) {
             var unused = in.ack(ids);
@@ -434,7 +435,7 @@ final class WorkerLoop {
         }
     }
 
-    private void extend(Holding events) {
+    private void extend(TakenEvents events) {
         List<String> ids = events.open();
         if (!ids.isEmpty()) {
             events.drop(group.extend(consumer, ids).ignored());

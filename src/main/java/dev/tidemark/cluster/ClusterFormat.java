@@ -26,9 +26,9 @@ public final class ClusterFormat implements FormatGate {
      * Most checks while waiting until all shards are served. The wait may be long, because shards move one by one after
      * a node has joined.
      */
-    private static final int LOOKS_MAX = 100;
+    private static final int CHECKS_MAX = 100;
 
-    private static final long LOOK_MS = 50;
+    private static final long CHECK_MS = 50;
 
     private final Machine machine;
     private final FormatMarks marks;
@@ -60,7 +60,7 @@ public final class ClusterFormat implements FormatGate {
 
     @Override
     public Future<Void> begin(int format) {
-        return begin(format, LOOKS_MAX);
+        return begin(format, CHECKS_MAX);
     }
 
     private Future<Void> begin(int format, int looksLeft) {
@@ -78,7 +78,7 @@ public final class ClusterFormat implements FormatGate {
             return Future.failedFuture(failure);
         }
         return machine.vertx()
-                .timer(LOOK_MS)
+                .timer(CHECK_MS)
                 .transform(later -> later.failed()
                         ? Future.failedFuture(failure)
                         : Objects.requireNonNull(node).areServed()

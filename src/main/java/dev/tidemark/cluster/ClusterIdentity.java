@@ -1,6 +1,6 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.cluster.init.InitNote;
+import dev.tidemark.cluster.init.InitMarker;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
@@ -34,10 +34,10 @@ public final class ClusterIdentity {
     private final Claim node;
 
     /**
-     * True if the tier has an {@link InitNote}: it was copied from a single server or a backup, and no node has used it
+     * True if the tier has an {@link InitMarker}: it was copied from a single server or a backup, and no node has used it
      * yet.
      */
-    private final boolean hasNote;
+    private final boolean hasInitMarker;
 
     /** True if the tier was restored from a backup. Restored data counts as new, as in a single server. */
     private final boolean isRestored;
@@ -65,8 +65,8 @@ public final class ClusterIdentity {
     public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
         this.store = store;
         this.node = node;
-        InitNote note = readAgainIfChanged();
-        hasNote = note != null;
+        InitMarker note = readAgainIfChanged();
+        hasInitMarker = note != null;
         isRestored = note != null && note.isOfBackup();
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
@@ -76,7 +76,7 @@ public final class ClusterIdentity {
         if (id.isEmpty() && !node.id.isEmpty()) {
             throw new IllegalStateException(
                     "this isn't the tier of the cluster on " + node.redis
-                            + (hasNote
+                            + (hasInitMarker
                                     ? "; a restored or copied tier needs an empty Redis, or another redis.prefix"
                                     : "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted"));
         }
@@ -89,8 +89,8 @@ public final class ClusterIdentity {
         }
     }
 
-    /** Reads with retries, because another node may remove the {@link InitNote} between the listing and the read. */
-    private @Nullable InitNote readAgainIfChanged() throws IOException {
+    /** Reads with retries, because another node may remove the {@link InitMarker} between the listing and the read. */
+    private @Nullable InitMarker readAgainIfChanged() throws IOException {
         for (int reads = 1; ; reads++) {
             try {
                 return read();
@@ -102,13 +102,13 @@ public final class ClusterIdentity {
         }
     }
 
-    /** Reads the claims, and returns the {@link InitNote}; null if there is none. */
-    private @Nullable InitNote read() throws IOException {
-        InitNote note = null;
+    /** Reads the claims, and returns the {@link InitMarker}; null if there is none. */
+    private @Nullable InitMarker read() throws IOException {
+        InitMarker note = null;
         claims.clear();
         for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
-            if (object.name().equals(InitNote.NAME)) {
-                note = InitNote.read(store, object);
+            if (object.name().equals(InitMarker.NAME)) {
+                note = InitMarker.read(store, object);
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
@@ -142,7 +142,7 @@ public final class ClusterIdentity {
      * format are on by default.
      */
     public int beganWith() {
-        boolean isNew = claims.isEmpty() && (!hasNote || isRestored);
+        boolean isNew = claims.isEmpty() && (!hasInitMarker || isRestored);
         return isNew ? StoredFormat.LONG_FILES : claimedBegin;
     }
 
@@ -164,8 +164,8 @@ public final class ClusterIdentity {
                 store.delete(old);
             }
         }
-        if (hasNote) {
-            store.delete(InitNote.NAME);
+        if (hasInitMarker) {
+            store.delete(InitMarker.NAME);
         }
         return ours;
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStatus {
     private final ClusterView view;
     private final List<NodeStatus> nodes;
-    private final TierLook tier;
+    private final TierCheck tier;
 
     /**
      * The result of a test read of the tier, by the node that reports the status.
@@ -34,9 +34,9 @@ final class ClusterStatus {
      * @param format the tier's format; null if the tier can't be read
      * @param trouble the error; empty if the tier can be read
      */
-    record TierLook(@Nullable Integer format, String trouble) {}
+    record TierCheck(@Nullable Integer format, String trouble) {}
 
-    ClusterStatus(ClusterView view, List<NodeStatus> nodes, TierLook tier) {
+    ClusterStatus(ClusterView view, List<NodeStatus> nodes, TierCheck tier) {
         this.view = view;
         this.nodes =
                 nodes.stream().sorted(Comparator.comparing(NodeStatus::name)).toList();

@@ -8,13 +8,13 @@ import java.util.List;
  * @param me id of that node
  * @param unheardMs time since Redis last responded to that node; 0 while Redis responds in time
  */
-record ClusterView(String me, int shards, List<Member> members, long unheardMs) {
+record ClusterView(String me, int shards, List<NodeEntry> members, long unheardMs) {
     /**
      * A node with a line in the table.
      *
      * @param isDead true if others may take its shards
      */
-    record Member(String id, NodeLine line, boolean isDead) {
+    record NodeEntry(String id, NodeLine line, boolean isDead) {
         /** The value of {@code cluster.node}: the id without the suffix that {@link Node#newId} has added. */
         String name() {
             return id.replaceFirst("-[0-9a-f]{8}$", "");

@@ -32,7 +32,7 @@ final class Fitness {
      * @param trouble see {@link ShardHost#trouble}
      * @param skewMs lower bound of the difference between this node's clock and Redis's
      */
-    void look(String trouble, long skewMs, long nowMs) {
+    void update(String trouble, long skewMs, long nowMs) {
         skew = skewMs > WARNING_SKEW_MS ? "its clock differs from Redis's by " + skewMs + " ms" : "";
         String found = skewMs > SKEW_MS_MAX ? skew : trouble;
         if (!found.isEmpty()) {

@@ -7,7 +7,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.shard.LastOwner;
+import dev.tidemark.shard.FinalStop;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
@@ -47,7 +47,7 @@ public final class LocalShards implements ShardHost {
      * Pause before a move begins. It leaves time for the previously moved shard to open its streams, which its clients
      * are waiting for.
      */
-    private static final long REST_MS = 300;
+    private static final long MOVE_PAUSE_MS = 300;
 
     private static final long PREPARED_MS_MAX = 60_000;
     private static final long FETCH_AGAIN_MS = 1_000;
@@ -226,7 +226,7 @@ public final class LocalShards implements ShardHost {
     @Override
     public Future<Void> flush(int number) {
         Deployed shard = Objects.requireNonNull(shards.get(number));
-        return vertx.timer(REST_MS)
+        return vertx.timer(MOVE_PAUSE_MS)
                 .compose(
                         rested -> shard.call(server -> server.shard().handOver().flush()))
                 .timeout(FLUSH_SECONDS_MAX, TimeUnit.SECONDS)
@@ -412,9 +412,9 @@ public final class LocalShards implements ShardHost {
         return directories.trouble();
     }
 
-    /** See {@link ShardDirectories#look}. */
-    public void lookAtDisk() {
-        directories.look();
+    /** See {@link ShardDirectories#checkDisk}. */
+    public void checkDisk() {
+        directories.checkDisk();
     }
 
     private boolean isUsed(int number, Path directory) {
@@ -448,7 +448,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public Future<Void> stopLast(int number, long spentMs) {
-        LastOwner last = server(number).shard().lastOwner();
+        FinalStop last = server(number).shard().lastOwner();
         long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
         return stop(number, true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
             if (last.hasLeftMark()) {

@@ -55,7 +55,7 @@ public final class Node implements ShardMap {
      * Time for which an ownerless shard is left to the node that {@link Placement} has chosen. After that, any node may
      * take it.
      */
-    private static final long TURN_MS = 1_000;
+    private static final long CHOSEN_NODE_MS = 1_000;
     /**
      * With this many starts running, a node takes no further shard. More would slow down all of them, and the node's
      * clients.
@@ -78,13 +78,13 @@ public final class Node implements ShardMap {
     private final Probes probes;
     private final EventLoop loop;
     private final Clock clock;
-    private final Members members;
+    private final NodeLiveness liveness;
     private final Owners owners;
-    private final Doubts doubts;
-    private final HostedShards hosted;
+    private final SuspectedLosses suspectedLosses;
+    private final ShardLifecycles hosted;
     private final ShardHost host;
     final Fitness fitness = new Fitness();
-    final Arrival arrival;
+    final JoinProgress arrival;
     /** Shards for which a request to change the owner is running. */
     private final Set<Integer> taking = new HashSet<>();
 
@@ -104,7 +104,7 @@ public final class Node implements ShardMap {
     /** Cancels the next heartbeat. */
     private Runnable cancelNext = () -> {};
 
-    private volatile Picture picture;
+    private volatile ClusterSnapshot snapshot;
     private volatile String failedStart = "";
     private volatile @Nullable String clientUrl;
 
@@ -115,13 +115,13 @@ public final class Node implements ShardMap {
         this.host = host;
         this.loop = loop;
         this.clock = clock;
-        members = new Members(id, options.deadAfterMs());
-        probes = new Probes(members, probe, loop, this::nowMs);
-        owners = new Owners(options.shards(), members);
-        doubts = new Doubts(members, owners);
-        arrival = new Arrival(id, members, owners);
-        hosted = new HostedShards(host, loop, clock, this::changed, this::publish);
-        picture = Picture.EMPTY;
+        liveness = new NodeLiveness(id, options.deadAfterMs());
+        probes = new Probes(liveness, probe, loop, this::nowMs);
+        owners = new Owners(options.shards(), liveness);
+        suspectedLosses = new SuspectedLosses(liveness, owners);
+        arrival = new JoinProgress(id, liveness, owners);
+        hosted = new ShardLifecycles(host, loop, clock, this::changed, this::publish);
+        snapshot = ClusterSnapshot.EMPTY;
     }
 
     /** Creates an id for a process: {@code cluster.node} and a random suffix. So a restarted process is a new node. */
@@ -166,7 +166,7 @@ public final class Node implements ShardMap {
      * with its archives can leave all events in the tier.
      */
     private void leaveUnlessArriving() {
-        boolean arriving = !hosted.isCalm()
+        boolean arriving = !hosted.isSteady()
                 || !taking.isEmpty()
                 || hosted.serving().keySet().stream().anyMatch(host::isFetching);
         if (arriving && isLast() && !hosted.failedLately() && nowMs() - leavingSinceMs < LEAVING_MS) {
@@ -197,9 +197,9 @@ public final class Node implements ShardMap {
 
     Future<ClusterView> view() {
         return onLoop(() -> {
-            List<ClusterView.Member> all = new ArrayList<>(members.others());
-            all.add(new ClusterView.Member(id, line(), false));
-            return new ClusterView(id, options.shards(), all, members.unheardMs(nowMs()));
+            List<ClusterView.NodeEntry> all = new ArrayList<>(liveness.others());
+            all.add(new ClusterView.NodeEntry(id, line(), false));
+            return new ClusterView(id, options.shards(), all, liveness.unheardMs(nowMs()));
         });
     }
 
@@ -234,7 +234,7 @@ public final class Node implements ShardMap {
         // Use the latest reading of the clock, even an unconfirmed jump ahead, so that the shards leave before the jump
         // is accepted.
         long askedMs = clock.latestMs();
-        table.beat(id, gone ? null : line().text(++beats))
+        table.heartbeat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
                     beating = false;
                     try {
@@ -262,8 +262,8 @@ public final class Node implements ShardMap {
         } else if (changed) {
             beat();
         } else {
-            long calmMs =
-                    Math.min(members.calmForMs() < BEAT_MS ? BEAT_MS_NEWS : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
+            long calmMs = Math.min(
+                    liveness.calmForMs() < BEAT_MS ? BEAT_MS_NEWS : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
             cancelNext = loop.schedule(isMoving() ? BEAT_MS_MOVING : calmMs, this::beat);
         }
     }
@@ -273,13 +273,13 @@ public final class Node implements ShardMap {
      * has no server until this node sees that.
      */
     private boolean isMoving() {
-        return picture.hasUnserved()
-                || (offer != null && members.calmForMs() < BEAT_MS)
+        return snapshot.hasUnserved()
+                || (offer != null && liveness.calmForMs() < BEAT_MS)
                 || !hosted.prepared().isEmpty();
     }
 
     private NodeLine line() {
-        boolean accepting = !leaving && !standsBack() && !hosted.failedLately();
+        boolean accepting = !leaving && !yieldsShards() && !hosted.failedLately();
         return new NodeLine(
                 options.url(),
                 accepting,
@@ -289,7 +289,7 @@ public final class Node implements ShardMap {
                 offer,
                 fitness.isFit(),
                 StoredFormat.newest(),
-                doubts.own(),
+                suspectedLosses.own(),
                 clientUrl,
                 phase(),
                 true,
@@ -308,9 +308,9 @@ public final class Node implements ShardMap {
      * True if this node should leave its shards to others: it is unfit or drained, and a better node accepts shards. A
      * drained node is better than an unfit one. If no node is better, this one continues as usual.
      */
-    private boolean standsBack() {
+    private boolean yieldsShards() {
         return (draining || !fitness.isFit())
-                && members.present().entrySet().stream()
+                && liveness.present().entrySet().stream()
                         .anyMatch(node -> !node.getKey().equals(id)
                                 && node.getValue().fit()
                                 && node.getValue().accepting()
@@ -322,14 +322,14 @@ public final class Node implements ShardMap {
     }
 
     private void heard(Rows rows, long askedMs) {
-        fitness.look(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
-        members.heard(rows.nodes(), rows.removed(), nowMs());
-        owners.heard(rows);
+        fitness.update(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
+        liveness.update(rows.nodes(), rows.removed(), nowMs());
+        owners.applyTable(rows);
         restoreRows(rows);
         decide();
         probes.ask(this::decide);
-        for (String node : members.forgotten()) {
-            table.beat(node, null).onFailure(error -> LOG.debug("The line of {} stays", node, error));
+        for (String node : liveness.removable()) {
+            table.heartbeat(node, null).onFailure(error -> LOG.debug("The line of {} stays", node, error));
         }
     }
 
@@ -338,7 +338,8 @@ public final class Node implements ShardMap {
         hosted.serving().forEach((shard, epoch) -> {
             Owner row = rows.shards().get(shard);
             if ((row == null || row.epoch() < epoch) && isMine(shard)) {
-                give(shard, epoch - 1, id).onFailure(error -> LOG.debug("The row of shard {} is old", shard, error));
+                writeOwner(shard, epoch - 1, id)
+                        .onFailure(error -> LOG.debug("The row of shard {} is old", shard, error));
             }
         });
     }
@@ -353,28 +354,28 @@ public final class Node implements ShardMap {
     }
 
     private void decide() {
-        owners.look();
-        doubts.look();
+        owners.update();
+        suspectedLosses.update();
         stopLost();
         if (leaving && isLast() && !hosted.isEmpty()) {
             // The last node still starts a shard that arrives this late, only to stop it cleanly.
-            startGiven();
+            startAssigned();
         } else if (leaving) {
-            passOnGiven();
+            passOnAssigned();
         } else {
-            startGiven();
-            renewSpent();
-            if (standsBack()) {
+            startAssigned();
+            raiseEndedEpochs();
+            if (yieldsShards()) {
                 raiseForgotten();
             } else {
                 takeOwnerless();
             }
         }
-        hosted.prepare(leaving || standsBack() ? Map.of() : offered());
-        giveOneAway();
+        hosted.prepare(leaving || yieldsShards() ? Map.of() : offered());
+        moveOneShard();
         if (!arrival.isOver()) {
             Set<Integer> served = hosted.serving().keySet();
-            arrival.look(served.size(), served.stream().anyMatch(host::isInterim));
+            arrival.update(served.size(), served.stream().anyMatch(host::isInterim));
         }
         publish();
     }
@@ -391,7 +392,7 @@ public final class Node implements ShardMap {
         hosted.serving().forEach((shard, epoch) -> {
             boolean isFenced = hosted.isFenced(shard);
             if (isFenced && host.isForgotten(shard)) {
-                doubts.forgotten(shard, new Owner(epoch, id));
+                suspectedLosses.forgotten(shard, new Owner(epoch, id));
             }
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
                 LOG.warn("shard {} belongs to {} now", shard, owners.of(shard).node());
@@ -399,25 +400,25 @@ public final class Node implements ShardMap {
             } else if (isFenced) {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, false, Future::succeededFuture);
-            } else if (host.isReplaced(shard) && !leaving && hosted.isCalm()) {
+            } else if (host.isReplaced(shard) && !leaving && hosted.isSteady()) {
                 // One at a time, because starts wait for each other.
                 hosted.stop(shard, true, Future::succeededFuture);
             }
         });
     }
 
-    private void startGiven() {
+    private void startAssigned() {
         for (int shard = 0; shard < options.shards(); shard++) {
             if (isMine(shard)
                     && !taking.contains(shard)
                     && hosted.canStart(shard, owners.of(shard).epoch())) {
-                hosted.start(shard, owners.of(shard).epoch(), doubts.has(shard));
+                hosted.start(shard, owners.of(shard).epoch(), suspectedLosses.has(shard));
             }
         }
     }
 
     /** Passes on the shards that were assigned to this node before the others knew that it leaves. */
-    private void passOnGiven() {
+    private void passOnAssigned() {
         String other = owners.placement().without(id).least();
         for (int shard = 0; other != null && shard < options.shards(); shard++) {
             if (isMine(shard) && !hosted.has(shard)) {
@@ -430,10 +431,10 @@ public final class Node implements ShardMap {
      * Raises the epoch of this node's shards whose servers have ended. After a failed start, another node gets them if
      * one accepts shards.
      */
-    private void renewSpent() {
+    private void raiseEndedEpochs() {
         for (int shard = 0; shard < options.shards(); shard++) {
-            if (isMine(shard) && hosted.isSpent(shard, owners.of(shard).epoch())) {
-                String other = hosted.failedLately() || standsBack()
+            if (isMine(shard) && hosted.needsNextEpoch(shard, owners.of(shard).epoch())) {
+                String other = hosted.failedLately() || yieldsShards()
                         ? owners.placement().without(id).least()
                         : null;
                 assign(shard, other == null ? id : other);
@@ -452,11 +453,11 @@ public final class Node implements ShardMap {
         for (int shard : ownerless) {
             // Only shards that had an owner must wait. A new shard is empty, so it starts quickly and has lost nothing.
             if (owners.of(shard).epoch() > 0
-                    && (hosted.starting() + taking.size() >= STARTS_MAX || !members.areHeard())) {
+                    && (hosted.starting() + taking.size() >= STARTS_MAX || !liveness.haveAllReported())) {
                 continue;
             }
             boolean ours = id.equals(turns.get(shard));
-            if ((ours || (!late && owners.ownerlessForMs(shard) >= TURN_MS))
+            if ((ours || (!late && owners.ownerlessForMs(shard) >= CHOSEN_NODE_MS))
                     && !hosted.has(shard)
                     && !hosted.backsOff(shard)) {
                 late |= !ours;
@@ -471,9 +472,9 @@ public final class Node implements ShardMap {
      */
     private void raiseForgotten() {
         for (int shard : owners.ownerless()) {
-            if (owners.ownerlessForMs(shard) >= TURN_MS) {
-                members.present().forEach((node, line) -> {
-                    if (line.serving().containsKey(shard) && members.isLiving(node)) {
+            if (owners.ownerlessForMs(shard) >= CHOSEN_NODE_MS) {
+                liveness.present().forEach((node, line) -> {
+                    if (line.serving().containsKey(shard) && liveness.isLiving(node)) {
                         assign(shard, node);
                     }
                 });
@@ -484,12 +485,12 @@ public final class Node implements ShardMap {
     /** Requests the shard's next epoch for a node, and starts the server if this node is then the owner. */
     private void assign(int shard, String node) {
         if (taking.add(shard)) {
-            give(shard, owners.of(shard).epoch(), node)
+            writeOwner(shard, owners.of(shard).epoch(), node)
                     .onComplete(done -> loop.post(() -> {
                         taking.remove(shard);
                         long epoch = owners.of(shard).epoch();
                         if (done.succeeded() && isMine(shard) && hosted.canStart(shard, epoch) && !leaving) {
-                            hosted.start(shard, epoch, doubts.has(shard));
+                            hosted.start(shard, epoch, suspectedLosses.has(shard));
                             changed();
                         }
                     }));
@@ -497,12 +498,12 @@ public final class Node implements ShardMap {
     }
 
     /** Assigns a shard to a node in the table, and records the owner that Redis returns. */
-    private Future<Owner> give(int shard, long epoch, String node) {
+    private Future<Owner> writeOwner(int shard, long epoch, String node) {
         Promise<Owner> given = Promise.promise();
-        table.give(shard, epoch, node)
+        table.assignShard(shard, epoch, node)
                 .onComplete(done -> loop.post(() -> {
                     if (done.succeeded()) {
-                        owners.learn(shard, done.result());
+                        owners.applyRow(shard, done.result());
                     }
                     given.handle(done);
                 }));
@@ -512,7 +513,7 @@ public final class Node implements ShardMap {
     /** The shards that other nodes offer to this one, with their next epochs. */
     private Map<Integer, Long> offered() {
         Map<Integer, Long> offered = new TreeMap<>();
-        for (NodeLine line : members.present().values()) {
+        for (NodeLine line : liveness.present().values()) {
             NodeLine.Offer made = line.offer();
             if (made != null && made.target().equals(id)) {
                 offered.put(made.shard(), owners.of(made.shard()).epoch() + 1);
@@ -526,20 +527,20 @@ public final class Node implements ShardMap {
      * flushed and offered, and is served here until the other node is prepared. The next one follows when no other
      * shard is moving. So each shard is unavailable only briefly.
      */
-    private void giveOneAway() {
+    private void moveOneShard() {
         NodeLine.Offer before = offer;
         offer = null;
         Placement placement = owners.placement();
-        String target = leaving || standsBack() ? placement.without(id).least() : placement.receiver(id);
+        String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
             hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
         } else if (target != null
                 && !hosted.isEmpty()
-                && hosted.isCalm()
+                && hosted.isSteady()
                 && owners.isSettled(target)
                 && owners.areServed()) {
             int shard = hosted.serving().firstKey();
-            NodeLine line = members.line(target);
+            NodeLine line = liveness.line(target);
             if (line != null
                     && line.prepared().getOrDefault(shard, 0L)
                             == owners.of(shard).epoch() + 1) {
@@ -559,25 +560,25 @@ public final class Node implements ShardMap {
         long epoch = owners.of(shard).epoch();
         hosted.stop(shard, true, () -> {
             LOG.info("shard {} goes to {}", shard, target);
-            return give(shard, epoch, target).mapEmpty();
+            return writeOwner(shard, epoch, target).mapEmpty();
         });
     }
 
     // ---- for the code that routes requests
 
     private void publish() {
-        picture = Picture.of(id, options.url(), hosted.serving().keySet(), owners, members);
+        snapshot = ClusterSnapshot.of(id, options.url(), hosted.serving().keySet(), owners, liveness);
         failedStart = hosted.failure();
     }
 
-    /** See {@link HostedShards#failure}. */
+    /** See {@link ShardLifecycles#failure}. */
     String failedStart() {
         return failedStart;
     }
 
-    /** See {@link Picture#requireFormat}. */
+    /** See {@link ClusterSnapshot#requireFormat}. */
     public void requireFormat(int format) {
-        picture.requireFormat(format);
+        snapshot.requireFormat(format);
     }
 
     /** True if each shard has a server, as far as this node knows. */
@@ -600,7 +601,7 @@ public final class Node implements ShardMap {
 
     @Override
     public boolean isDead(String url) {
-        return picture.isDead(url);
+        return snapshot.isDead(url);
     }
 
     @Override
@@ -615,41 +616,41 @@ public final class Node implements ShardMap {
 
     @Override
     public @Nullable String url(int shard) {
-        return picture.url(shard);
+        return snapshot.url(shard);
     }
 
     @Override
     public String awaited(int shard) {
-        return picture.awaited().getOrDefault(shard, "");
+        return snapshot.awaited().getOrDefault(shard, "");
     }
 
     @Override
     public boolean isHere(int shard) {
-        return picture.here().contains(shard);
+        return snapshot.here().contains(shard);
     }
 
     @Override
     public boolean allTakeParts() {
-        return picture.allTakeParts();
+        return snapshot.allTakeParts();
     }
 
     @Override
     public boolean takesCalls(int shard) {
-        return picture.takesCalls(shard);
+        return snapshot.takesCalls(shard);
     }
 
     @Override
     public @Nullable String clientUrl(int shard) {
-        return picture.clientUrl(shard, clientUrl);
+        return snapshot.clientUrl(shard, clientUrl);
     }
 
     /** {@inheritDoc} The node's shards then have no URL until its next heartbeat. */
     @Override
     public void refused(String url) {
         loop.post(() -> {
-            members.present().forEach((node, line) -> {
+            liveness.present().forEach((node, line) -> {
                 if (line.url().equals(url)) {
-                    members.refused(node, nowMs());
+                    liveness.refused(node, nowMs());
                 }
             });
             decide();

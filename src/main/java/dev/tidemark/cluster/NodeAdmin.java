@@ -3,7 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.ClusterAdmin;
 import dev.tidemark.backend.Health;
-import dev.tidemark.cluster.ClusterStatus.TierLook;
+import dev.tidemark.cluster.ClusterStatus.TierCheck;
 import dev.tidemark.cluster.NodeStatus.Contact;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
@@ -47,7 +47,7 @@ public final class NodeAdmin implements ClusterAdmin {
      * The last test read of the tier. Callers share a running one, so a tier that doesn't respond blocks only one
      * thread. Guarded by this.
      */
-    private Future<Integer> look = Future.succeededFuture();
+    private Future<Integer> lastTierCheck = Future.succeededFuture();
 
     /** @param served a live view of the shards that this node serves */
     public NodeAdmin(
@@ -68,7 +68,7 @@ public final class NodeAdmin implements ClusterAdmin {
     }
 
     private Future<ClusterStatus> gather(Peers peers) {
-        Future<TierLook> tier = lookAtTier();
+        Future<TierCheck> tier = checkTier();
         return callers.here(node.view()).compose(view -> {
             List<Future<NodeStatus>> asked = view.members().stream()
                     .map(member -> ask(
@@ -81,7 +81,7 @@ public final class NodeAdmin implements ClusterAdmin {
         });
     }
 
-    private static Future<NodeStatus> ask(ClusterView.Member member, Future<JsonObject> response) {
+    private static Future<NodeStatus> ask(ClusterView.NodeEntry member, Future<JsonObject> response) {
         return response.map(json -> {
                     if (json.isEmpty()) {
                         return new NodeStatus(member, member.isDead() ? Contact.ENDED : Contact.OLDER, null);
@@ -100,14 +100,14 @@ public final class NodeAdmin implements ClusterAdmin {
                 && String.valueOf(failure.getMessage()).contains("refused");
     }
 
-    private synchronized Future<TierLook> lookAtTier() {
-        if (look.isComplete()) {
-            look = tierWorker.executeBlocking(format::stored);
+    private synchronized Future<TierCheck> checkTier() {
+        if (lastTierCheck.isComplete()) {
+            lastTierCheck = tierWorker.executeBlocking(format::stored);
         }
-        return callers.here(look)
+        return callers.here(lastTierCheck)
                 .timeout(TIER_MS, TimeUnit.MILLISECONDS)
-                .map(stored -> new TierLook(stored, ""))
-                .otherwise(failure -> new TierLook(
+                .map(stored -> new TierCheck(stored, ""))
+                .otherwise(failure -> new TierCheck(
                         null,
                         failure instanceof TimeoutException
                                 ? "no response for " + TIER_MS / 1_000 + " s"

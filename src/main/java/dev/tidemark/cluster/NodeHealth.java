@@ -3,7 +3,7 @@ package dev.tidemark.cluster;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.backend.Health;
 import dev.tidemark.backend.Scrape;
-import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkMetrics;
 import dev.tidemark.runtime.Clock;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,7 +23,7 @@ public final class NodeHealth implements Health {
 
     private final Map<Integer, Backend> served;
     private final Node node;
-    private final LinkFigures links;
+    private final LinkMetrics links;
     private final Consumer<Scrape> ownMetrics;
     private final Supplier<String> trouble;
     private final Supplier<List<String>> access;
@@ -44,7 +44,7 @@ public final class NodeHealth implements Health {
     public NodeHealth(
             Map<Integer, Backend> served,
             Node node,
-            LinkFigures links,
+            LinkMetrics links,
             Consumer<Scrape> ownMetrics,
             Supplier<String> trouble,
             Supplier<List<String>> access,

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>{@code unfit} if {@link Fitness} says so
  *   <li>{@code format=N} for the newest stored format that the node reads; 1 if the field is missing
- *   <li>{@code doubts=0:3,4:1} for the shards in which it suspects a loss; see {@link Doubts}
+ *   <li>{@code doubts=0:3,4:1} for the shards in which it suspects a loss; see {@link SuspectedLosses}
  *   <li>{@code clients=URL} for its address for clients
  *   <li>{@code phase=DRAINING} for its {@link Phase}, unless that is {@code SERVING}
  *   <li>{@code parts=1} if it accepts requests that carry several appends
@@ -58,7 +58,7 @@ record NodeLine(
 
     /** The stage of a node between its start and its stop. */
     enum Phase {
-        /** The node hasn't received its share of the shards yet; see {@link Arrival}. */
+        /** The node hasn't received its share of the shards yet; see {@link JoinProgress}. */
         JOINING,
         SERVING,
         DRAINING,
@@ -186,7 +186,7 @@ record NodeLine(
     }
 
     /** True if the node serves the shard under this epoch, or is starting or stopping it. */
-    boolean caresFor(int shard, long epoch) {
+    boolean lists(int shard, long epoch) {
         return serves(shard, epoch) || changing.getOrDefault(shard, 0L) == epoch;
     }
 }

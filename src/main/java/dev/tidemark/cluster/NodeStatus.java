@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param report null unless the contact is {@link Contact#REPORTED}
  */
 record NodeStatus(
-        ClusterView.Member member,
+        ClusterView.NodeEntry member,
         Contact contact,
         @Nullable NodeReport report) {
     enum Contact {

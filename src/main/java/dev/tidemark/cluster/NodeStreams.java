@@ -210,7 +210,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return anywhere.await(name, after, waitMs).andThen(ended -> waits.decrementAndGet());
     }
 
-    /** See {@link dev.tidemark.read.ManyReads#hasRoomToFollow}. */
+    /** See {@link dev.tidemark.read.ManyStreamPorts#hasRoomToFollow}. */
     public boolean hasRoomToFollow() {
         return waits.get() + relays.count() < LinkedShards.POLLS_MAX;
     }

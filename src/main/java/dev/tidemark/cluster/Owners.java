@@ -18,21 +18,21 @@ final class Owners {
     /** Longest time for which an owner's line may omit its shard. After that, the shard counts as ownerless. */
     private static final long QUIET_MS = 2_000;
 
-    private final Members members;
+    private final NodeLiveness members;
     private final List<Shard> shards = new ArrayList<>();
 
-    Owners(int shards, Members members) {
+    Owners(int shards, NodeLiveness members) {
         this.members = members;
         for (int i = 0; i < shards; i++) {
             this.shards.add(new Shard());
         }
     }
 
-    /** The state of one shard. Times are in watched milliseconds; see {@link Members}. */
+    /** The state of one shard. Times are in watched milliseconds; see {@link NodeLiveness}. */
     private static final class Shard {
         private Owner owner = NOBODY;
         /** The last time at which the owner's line listed the shard, or the time at which it became the owner. */
-        private long caredForMs;
+        private long listedMs;
         /** Time since which the shard is ownerless; negative while it has an owner. */
         private long ownerlessMs = -1;
     }
@@ -46,47 +46,47 @@ final class Owners {
     }
 
     /** Applies a row of the table. A row with an older epoch than the known one is ignored. */
-    void learn(int shard, Owner row) {
+    void applyRow(int shard, Owner row) {
         Shard known = shards.get(shard);
         if (row.epoch() >= known.owner.epoch() && !row.equals(known.owner)) {
             known.owner = row;
-            known.caredForMs = members.watchedMs();
+            known.listedMs = members.watchedMs();
             known.ownerlessMs = -1;
         }
     }
 
-    /** Applies the whole table. Pass the table to {@link Members#heard} first. */
-    void heard(Rows rows) {
+    /** Applies the whole table. Pass the table to {@link NodeLiveness#update} first. */
+    void applyTable(Rows rows) {
         for (String node : members.names()) {
             NodeLine line = members.line(node);
             if (line != null) {
                 line.serving().forEach((shard, epoch) -> {
                     if (shard < shards.size() && epoch > of(shard).epoch()) {
-                        learn(shard, new Owner(epoch, node));
+                        applyRow(shard, new Owner(epoch, node));
                     }
                 });
             }
         }
         for (int i = 0; i < shards.size(); i++) {
-            learn(i, rows.shards().getOrDefault(i, NOBODY));
+            applyRow(i, rows.shards().getOrDefault(i, NOBODY));
         }
     }
 
     /** Updates which shards are ownerless, because their owner is dead or has stopped listing them. */
-    void look() {
+    void update() {
         for (int i = 0; i < shards.size(); i++) {
-            look(i, shards.get(i));
+            update(i, shards.get(i));
         }
     }
 
-    private void look(int index, Shard shard) {
+    private void update(int index, Shard shard) {
         long nowMs = members.watchedMs();
         NodeLine line = members.line(shard.owner.node());
-        if (line != null && line.caresFor(index, shard.owner.epoch())) {
-            shard.caredForMs = nowMs;
+        if (line != null && line.lists(index, shard.owner.epoch())) {
+            shard.listedMs = nowMs;
         }
         boolean ownerless = members.isDead(shard.owner.node())
-                || nowMs - shard.caredForMs > QUIET_MS + members.graceMs(shard.owner.node());
+                || nowMs - shard.listedMs > QUIET_MS + members.graceMs(shard.owner.node());
         if (!ownerless) {
             shard.ownerlessMs = -1;
         } else if (shard.ownerlessMs < 0) {

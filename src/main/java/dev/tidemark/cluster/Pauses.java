@@ -7,7 +7,7 @@ import java.util.Deque;
 /**
  * Records the long pauses between the heartbeats of one node. A node that pauses again and again is slow, not dead.
  * Taking its shards would only add the work of their starts, and slow down the next node. So others wait longer for it,
- * until its pauses are a minute old. Times are watched milliseconds; see {@link Members}.
+ * until its pauses are a minute old. Times are watched milliseconds; see {@link NodeLiveness}.
  */
 final class Pauses {
     private static final long REMEMBERED_MS = 60_000;
@@ -35,7 +35,7 @@ final class Pauses {
     }
 
     /** Returns the silence after which this node counts as dead. */
-    long patienceMs(long nowMs) {
+    long silenceMsMax(long nowMs) {
         while (!pauses.isEmpty() && nowMs - pauses.getFirst().endMs > REMEMBERED_MS) {
             pauses.removeFirst();
         }

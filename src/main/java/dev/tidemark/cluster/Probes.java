@@ -4,8 +4,8 @@ import dev.tidemark.runtime.EventLoop;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 
-/** Probes the ports of silent nodes, and reports the results to {@link Members}. Owned by the node's event loop. */
-record Probes(Members members, Probe probe, EventLoop loop, LongSupplier nowMs) {
+/** Probes the ports of silent nodes, and reports the results to {@link NodeLiveness}. Owned by the node's event loop. */
+record Probes(NodeLiveness members, Probe probe, EventLoop loop, LongSupplier nowMs) {
     /**
      * Probes the suspected nodes and the sleepers.
      *
@@ -22,7 +22,7 @@ record Probes(Members members, Probe probe, EventLoop loop, LongSupplier nowMs) 
                     }));
         }
         for (String node : members.sleepersToAsk()) {
-            probe.accepts(url(node)).onSuccess(accepts -> loop.post(() -> members.sleeperAnswered(node, accepts)));
+            probe.accepts(url(node)).onSuccess(accepts -> loop.post(() -> members.sleeperProbed(node, accepts)));
         }
     }
 

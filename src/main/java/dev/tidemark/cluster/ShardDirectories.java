@@ -1,6 +1,6 @@
 package dev.tidemark.cluster;
 
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.DiskWatch;
@@ -47,7 +47,7 @@ final class ShardDirectories {
         disk = new DiskWatch(
                 data,
                 data,
-                new ArchiveTroubles(),
+                new ArchiveFaults(),
                 null,
                 () -> 0,
                 (bytes, why) -> {},
@@ -72,8 +72,8 @@ final class ShardDirectories {
      * Checks the disk. Removes the directories that earlier servers have left, if they are old or the disk is full.
      * Blocks.
      */
-    void look() {
-        disk.look();
+    void checkDisk() {
+        disk.checkDisks();
         boolean full = !trouble().isEmpty();
         if (!full && clock.monotonicNs() - sweepAtNs < 0) {
             return;

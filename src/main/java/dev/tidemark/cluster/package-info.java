@@ -5,7 +5,7 @@
  *
  * <p><b>Threads.</b> {@code Node} and its parts run on one event loop, the {@code HeartbeatThread}, which does no other
  * work. {@code LocalShards} runs on a loop of the main Vert.x instance, and each shard in a deployment of its own.
- * Other threads read an immutable {@code Picture} of the cluster. Calls to the tier and the disk run on workers.
+ * Other threads read an immutable {@code ClusterSnapshot} of the cluster. Calls to the tier and the disk run on workers.
  *
  * <p><b>Words.</b> The <i>table</i> in Redis has a <i>line</i> for each node, which every heartbeat rewrites, and a
  * <i>row</i> for each shard, with its owner and epoch. A shard's <i>server</i> is its running instance under one epoch.
@@ -13,8 +13,8 @@
  * to others at an operator's request, and an <i>unfit</i> one because of a fault.
  *
  * <p><b>Reading order.</b> Begin with {@code NodeLine}, and then read {@code Node}, the loop of heartbeats and
- * decisions. {@code Members} detects dead nodes, {@code Owners} tracks the shards, and {@code Placement} balances them.
- * {@code HostedShards} has the life cycles of this node's servers, and {@code LocalShards} and {@code HostedShard} run
+ * decisions. {@code NodeLiveness} detects dead nodes, {@code Owners} tracks the shards, and {@code Placement} balances them.
+ * {@code ShardLifecycles} has the life cycles of this node's servers, and {@code LocalShards} and {@code HostedShard} run
  * them. {@code NodeStreams} routes requests. {@code NodeAdmin} and {@code ClusterStatus} serve operators. {@code
  * ClusterIdentity}, {@code ClusterFormat} and {@code init} concern the cluster's stored data.
  *

@@ -176,7 +176,7 @@ final class Backlog {
         return work;
     }
 
-    synchronized void giveBack(Work work, boolean isDone) {
+    synchronized void finishOrRequeue(Work work, boolean isDone) {
         if (!isDone) {
             waiting.add(work);
             return;

@@ -22,7 +22,7 @@ final class Checkpoints {
     private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
     private static final long HOUR_NS = 3_600_000_000_000L;
     private static final long RETRY_NS = 10_000_000_000L;
-    private static final long LOOK_MS = 1_000;
+    private static final long POLL_MS = 1_000;
     private static final int PARTS_AT_ONCE = 16;
     /**
      * A checkpoint is due early when the new copies exceed both these bytes and {@link #SIZES_MIN} times a checkpoint's
@@ -86,7 +86,7 @@ final class Checkpoints {
         collection.pruning.checkpointWanted = Position.ZERO;
         newBytes = 0;
         Checkpoint next = new Checkpoint(collection.id().generation(), lastCopy, nowNs, positions.copy());
-        keep(collection, lastCopy, isCurrent)
+        awaitDurable(collection, lastCopy, isCurrent)
                 .compose(kept -> new JournalDirectory(ports.streams())
                         .open(collection.id(), collection.name().checkpoints()))
                 .compose(journal -> journal.open().compose(opened -> store(journal, next, isCurrent)))
@@ -105,7 +105,7 @@ final class Checkpoints {
     private Future<Void> store(KeeperStream journal, Checkpoint next, BooleanSupplier isCurrent) {
         Position outdated = journal.newest();
         return append(journal, next, 0)
-                .compose(last -> keep(journal, last, isCurrent))
+                .compose(last -> awaitDurable(journal, last, isCurrent))
                 .onSuccess(kept -> {
                     journal.pruning.cutAt(outdated);
                     collection.pruning.checkpointAt(next.through());
@@ -125,9 +125,9 @@ final class Checkpoints {
     }
 
     /** Completes when archive and tier have an event. */
-    private Future<Void> keep(KeeperStream stream, Position through, BooleanSupplier isCurrent) {
+    private Future<Void> awaitDurable(KeeperStream stream, Position through, BooleanSupplier isCurrent) {
         Promise<Void> kept = Promise.promise();
-        ports.keepAll()
+        ports.awaitAllDurable()
                 .apply(stream)
                 .onComplete(folded -> ports.loop().post(() -> {
                     if (folded.failed() || folded.result().isBefore(through)) {
@@ -142,8 +142,8 @@ final class Checkpoints {
     private void awaitTier(KeeperStream stream, Position through, BooleanSupplier isCurrent, Promise<Void> kept) {
         if (!isCurrent.getAsBoolean() || stream.isDeleted()) {
             kept.fail("the collector has ended");
-        } else if (ports.kept().apply(stream).isBefore(through)) {
-            ports.loop().schedule(LOOK_MS, () -> awaitTier(stream, through, isCurrent, kept));
+        } else if (ports.durableThrough().apply(stream).isBefore(through)) {
+            ports.loop().schedule(POLL_MS, () -> awaitTier(stream, through, isCurrent, kept));
         } else {
             kept.complete();
         }

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 /**
  * The parts of a shard that its collections use.
  *
- * @param keepAll folds a stream, and returns the position up to which its events would outlive a loss of Redis
- * @param kept the position up to which both archive and tier have a stream
+ * @param awaitAllDurable folds a stream, and returns the position up to which its events would outlive a loss of Redis
+ * @param durableThrough the position up to which both archive and tier have a stream
  * @param diskTrouble empty unless the disk is short of room
  * @param hasUnreadable true if the start has left out streams whose records can't be read
  * @param namesMax most sources that wait by name
@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 public record CollectPorts(
         StreamDirectory streams,
         StreamReads reads,
-        Function<LiveStream, Future<Position>> keepAll,
-        Function<LiveStream, Position> kept,
+        Function<LiveStream, Future<Position>> awaitAllDurable,
+        Function<LiveStream, Position> durableThrough,
         Supplier<String> diskTrouble,
         boolean hasUnreadable,
         int eventBytesMax,
@@ -72,7 +72,7 @@ public record CollectPorts(
                             ? new PositionRange(range.after(), at.previous(), PAGE_EVENTS, true)
                             : new PositionRange(at, Position.MAX, PAGE_EVENTS, false);
                     if (goesOn.test(page) && !page.bounded()) {
-                        loop.postInTurn(() -> read(stream, rest, goesOn, done));
+                        loop.postSlice(() -> read(stream, rest, goesOn, done));
                     } else {
                         done.complete();
                     }

@@ -170,8 +170,8 @@ final class CollectedSubscription implements Subscription, Subscriber {
     }
 
     @Override
-    public @Nullable Turn turn() {
-        return subscriber.turn();
+    public @Nullable ReadPermit requestRead() {
+        return subscriber.requestRead();
     }
 
     // ---- calls from the subscriber

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  * On one event loop, unless noted.
  */
 final class Collector {
-    private static final long BEAT_MS = 1_000;
+    private static final long TICK_MS = 1_000;
     private static final long RETRY_MS = 250;
     /**
      * Least time between two small batches that no reader waits for, so that most fsyncs are left to the appends to
      * sources.
      */
-    private static final long GATHER_MS = 20;
+    private static final long LINGER_MS = 20;
 
     private static final long UNFOLDED_BYTES_MAX = 64 << 20;
     private static final long EXPIRY_DELAY_MS_MAX = 60_000;
@@ -58,13 +58,13 @@ final class Collector {
     private final String prefix;
     private final CollectPorts ports;
     private final Appends appends;
-    private final Supplier<String> obstacle;
+    private final Supplier<String> pauseReason;
     private final Backlog backlog;
-    private final Walk walk;
+    private final SourceWalk walk;
     private final SourcePages pages;
     private final Deletions deletions;
     private final Checkpoints checkpoints;
-    private final StartEnds startEnds = new StartEnds();
+    private final EndsAtStart startEnds = new EndsAtStart();
     /** The waiting readers, oldest first. */
     private final Set<Barrier> barriers = new LinkedHashSet<>();
 
@@ -83,19 +83,19 @@ final class Collector {
     private final AtomicBoolean isStepDue = new AtomicBoolean();
     private volatile String trouble = "";
     private volatile boolean hasEnded;
-    private volatile boolean gathers;
+    private volatile boolean isLingering;
 
-    /** @param obstacle returns the reason why this shard copies nothing now; else an empty text */
-    Collector(KeeperStream collection, CollectPorts ports, Appends appends, Supplier<String> obstacle) {
+    /** @param pauseReason returns the reason why this shard copies nothing now; else an empty text */
+    Collector(KeeperStream collection, CollectPorts ports, Appends appends, Supplier<String> pauseReason) {
         this.collection = collection;
         this.ports = ports;
         this.appends = appends;
-        this.obstacle = obstacle;
+        this.pauseReason = pauseReason;
         prefix = Objects.requireNonNull(collection.settings().collect());
         backlog = new Backlog(ports.namesMax(), ports.clock());
         backlog.askForWalk();
-        walk = new Walk(ports.streams(), prefix, backlog);
-        pages = new SourcePages(ports, backlog, this::takes, this::wake);
+        walk = new SourceWalk(ports.streams(), prefix, backlog);
+        pages = new SourcePages(ports, backlog, this::hasSource, this::wake);
         deletions = new Deletions(collection.name(), ports.loop(), this::wake);
         checkpoints = new Checkpoints(collection, ports, appends);
     }
@@ -106,21 +106,21 @@ final class Collector {
      * True if a stream is a source of this collection. No prefix matches a hidden stream, whose name begins with a
      * control character.
      */
-    boolean takes(KeeperStream stream) {
+    boolean hasSource(KeeperStream stream) {
         return stream.name().value().startsWith(prefix) && !stream.settings().isCollection();
     }
 
     void advanced(KeeperStream source) {
-        startEnds.note(source);
+        startEnds.recordEnd(source);
         backlog.add(source.name());
-        if (!gathers) {
+        if (!isLingering) {
             wake();
         }
     }
 
     void wake() {
         if (!isStepDue.get() && isStepDue.compareAndSet(false, true)) {
-            ports.loop().postInTurn(this::step);
+            ports.loop().postSlice(this::step);
         }
     }
 
@@ -188,9 +188,9 @@ final class Collector {
     /**
      * Periodically wakes the loop for changes that nothing reports: the end of a pause, and the time for a checkpoint.
      */
-    void beat() {
+    void tick() {
         if (!hasEnded) {
-            ports.loop().schedule(trouble.isEmpty() && copies != null ? BEAT_MS : RETRY_MS, this::beat);
+            ports.loop().schedule(trouble.isEmpty() && copies != null ? TICK_MS : RETRY_MS, this::tick);
             wake();
         }
     }
@@ -215,7 +215,8 @@ final class Collector {
     /** Does the work that is possible now. Returns the reason for a pause, or an empty text. */
     private String work() {
         Membership member = collection.membership();
-        String stop = member == null || member.isLive() ? obstacle.get() : "the collection is being created or deleted";
+        String stop =
+                member == null || member.isLive() ? pauseReason.get() : "the collection is being created or deleted";
         if (!stop.isEmpty()) {
             return stop;
         }
@@ -229,7 +230,7 @@ final class Collector {
         }
         String pause = shortage();
         if (!pause.isEmpty()
-                || (gathers && barriers.isEmpty() && deletions.waiting().isEmpty())) {
+                || (isLingering && barriers.isEmpty() && deletions.waiting().isEmpty())) {
             return pause;
         }
         read(known);
@@ -265,7 +266,7 @@ final class Collector {
         Position lost = collection.redisLacksThrough();
         if (lost.isAfter(rescued) && !isRescuing) {
             isRescuing = true;
-            ports.keepAll()
+            ports.awaitAllDurable()
                     .apply(collection)
                     .onComplete(kept -> ports.loop().post(() -> {
                         isRescuing = false;
@@ -335,10 +336,10 @@ final class Collector {
             return;
         }
         state = State.APPENDING;
-        if (isSmall && !gathers && batch.stream().allMatch(SourcePages.Page::isLast)) {
-            gathers = true;
-            ports.loop().schedule(GATHER_MS, () -> {
-                gathers = false;
+        if (isSmall && !isLingering && batch.stream().allMatch(SourcePages.Page::isLast)) {
+            isLingering = true;
+            ports.loop().schedule(LINGER_MS, () -> {
+                isLingering = false;
                 wake();
             });
         }

@@ -25,7 +25,7 @@ final class Copies {
     private final KeeperStream collection;
     private final CollectPorts ports;
     private final Appends appends;
-    private final StartEnds startEnds;
+    private final EndsAtStart startEnds;
     private final List<Gap> losses;
 
     final Positions positions = new Positions();
@@ -47,7 +47,7 @@ final class Copies {
             KeeperStream collection,
             CollectPorts ports,
             Appends appends,
-            StartEnds startEnds,
+            EndsAtStart startEnds,
             Checkpoint.Search checkpoint) {
         this.startEnds = startEnds;
         this.collection = collection;
@@ -68,7 +68,7 @@ final class Copies {
         return lastCopy;
     }
 
-    /** True while sources without a copy begin at their {@link StartEnds}, because their last copies may be among the pruned ones. */
+    /** True while sources without a copy begin at their {@link EndsAtStart}, because their last copies may be among the pruned ones. */
     boolean lacksPositions() {
         return outdated != null;
     }

@@ -1,7 +1,7 @@
 package dev.tidemark.collect;
 
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.keeper.Copying;
+import dev.tidemark.keeper.CollectionHooks;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.stream.Appends;
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The collections of a shard. Runs a {@link Collector} for each, all on one event loop. Any thread. */
-public final class ShardCollections implements Copying {
+public final class ShardCollections implements CollectionHooks {
     private static final Logger LOG = LoggerFactory.getLogger(ShardCollections.class);
     private static final long WARNING_MS = 60_000;
     private static final long RETRY_MS = 5_000;
@@ -30,7 +30,7 @@ public final class ShardCollections implements Copying {
     private final List<Collector> collectors = new CopyOnWriteArrayList<>();
 
     private volatile Appends appends;
-    private volatile String obstacle = "the server is starting";
+    private volatile String pauseReason = "the server is starting";
     private volatile boolean isStopped;
 
     /** @param shards number of the cluster's shards; 1 for a single server */
@@ -39,7 +39,7 @@ public final class ShardCollections implements Copying {
         this.shards = shards;
         this.callers = callers;
         appends = (stream, stripe, events, request, end, order) -> isStopped
-                ? Future.failedFuture(Problem.unavailable(Problem.Stored.NO, obstacle))
+                ? Future.failedFuture(Problem.unavailable(Problem.Stored.NO, pauseReason))
                 : keepers.append(stream, stripe, events, request, end, order);
         ports.streams().watch(this::changed);
         ports.streams().view().stream()
@@ -56,7 +56,7 @@ public final class ShardCollections implements Copying {
 
     /** @param isInterim true if the owner has no archives, and so can't know the positions */
     public void begin(boolean isInterim) {
-        obstacle = isInterim ? "the shard's new owner is still fetching the archives" : "";
+        pauseReason = isInterim ? "the shard's new owner is still fetching the archives" : "";
         collectors.forEach(Collector::wake);
         if (!isInterim) {
             ports.streams().view().stream()
@@ -67,7 +67,7 @@ public final class ShardCollections implements Copying {
 
     /** Ends all collectors, and refuses further appends. */
     public void stop() {
-        obstacle = "the server is stopping";
+        pauseReason = "the server is stopping";
         isStopped = true;
         collectors.forEach(Collector::end);
     }
@@ -116,10 +116,10 @@ public final class ShardCollections implements Copying {
                     ports,
                     (stream, stripe, events, request, end, order) ->
                             appends.append(stream, stripe, events, request, end, order),
-                    () -> obstacle);
+                    () -> pauseReason);
             ports.streams().copyWith(this);
             collectors.add(fresh);
-            ports.loop().post(fresh::beat);
+            ports.loop().post(fresh::tick);
         }
     }
 
@@ -131,7 +131,7 @@ public final class ShardCollections implements Copying {
     }
 
     private List<Collector> of(KeeperStream source) {
-        return collectors.stream().filter(one -> one.takes(source)).toList();
+        return collectors.stream().filter(one -> one.hasSource(source)).toList();
     }
 
     private <T> Future<T> onLoop(Supplier<Future<T>> call) {
@@ -145,7 +145,7 @@ public final class ShardCollections implements Copying {
     @Override
     public void advanced(KeeperStream stream) {
         for (Collector collector : collectors) {
-            if (collector.takes(stream)) {
+            if (collector.hasSource(stream)) {
                 collector.advanced(stream);
             }
         }
@@ -176,7 +176,7 @@ public final class ShardCollections implements Copying {
     public Future<Collected> collected(KeeperStream collection, long waitMs) {
         Collector collector = find(collection);
         return collector == null
-                ? Future.succeededFuture(Collected.unknown(obstacle))
+                ? Future.succeededFuture(Collected.unknown(pauseReason))
                 : onLoop(() -> collector.await(waitMs));
     }
 

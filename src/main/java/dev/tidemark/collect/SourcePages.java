@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class SourcePages {
     private static final int READS_MAX = 64;
     /** Number of sources that are checked before the event loop can do other work. */
-    private static final int TURN_MAX = 256;
+    private static final int SOURCES_PER_SLICE = 256;
 
     private static final int BATCH_EVENTS = 4_096;
     private static final int BATCH_BYTES = 1 << 20;
@@ -65,7 +65,7 @@ final class SourcePages {
 
     /** Begins reads while there is room. */
     void fill(Copies copies) {
-        for (int left = TURN_MAX; reading < READS_MAX && !isFull(); left--) {
+        for (int left = SOURCES_PER_SLICE; reading < READS_MAX && !isFull(); left--) {
             if (left == 0) {
                 wake.run();
                 return;
@@ -86,7 +86,7 @@ final class SourcePages {
         KeeperStream source = ports.streams().find(work.name);
         if (source == null || !isSource.test(source)) {
             unreadable.remove(work.name);
-            backlog.giveBack(work, true);
+            backlog.finishOrRequeue(work, true);
             return;
         }
         reading++;
@@ -99,17 +99,17 @@ final class SourcePages {
                         unreadable.remove(work.name);
                         keep(read.result(), copies);
                     } else if (source.isDeleted()) {
-                        ports.loop().post(() -> again(work));
+                        ports.loop().post(() -> requeue(work));
                     } else {
                         unreadable.put(work.name, String.valueOf(read.cause().getMessage()));
-                        ports.loop().schedule(RETRY_MS, () -> again(work));
+                        ports.loop().schedule(RETRY_MS, () -> requeue(work));
                     }
                     wake.run();
                 });
     }
 
-    private void again(Backlog.Work work) {
-        backlog.giveBack(work, false);
+    private void requeue(Backlog.Work work) {
+        backlog.finishOrRequeue(work, false);
         wake.run();
     }
 
@@ -175,7 +175,7 @@ final class SourcePages {
             count(-page.bytes);
             // The position has changed if an append was stored that had seemed to fail, or if copies were lost.
             if (page.source.isDeleted() || !copies.of(page.source).equals(page.after)) {
-                again(page.work);
+                requeue(page.work);
             } else {
                 batch.add(page);
                 events += page.events.size();
@@ -208,7 +208,7 @@ final class SourcePages {
         if (stored != null && (!page.source.isDeleted() || page.source.isRenewed())) {
             stored.positions.raise(page.source.id().generation(), page.through);
         }
-        backlog.giveBack(page.work, stored != null && page.isLast);
+        backlog.finishOrRequeue(page.work, stored != null && page.isLast);
     }
 
     /** Frees the pages, so that no reader waits for them while nothing can be appended. */

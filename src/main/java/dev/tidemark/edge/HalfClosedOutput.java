@@ -16,17 +16,17 @@ import java.util.concurrent.TimeUnit;
  * connection's event loop.
  */
 final class HalfClosedOutput implements WritableByteChannel {
-    private static final long AGAIN_MS_MAX = 100;
+    private static final long RETRY_MS_MAX = 100;
 
     private final Channel channel;
     private final FileDescriptor socket;
     private boolean writing;
-    private boolean againIsDue;
+    private boolean isRetryScheduled;
     /**
      * Pause before the next try. Doubles while the client reads nothing, so that many clients that don't read cost
      * nothing.
      */
-    private long againMs = 1;
+    private long retryMs = 1;
 
     HalfClosedOutput(Channel channel, FileDescriptor socket) {
         this.channel = channel;
@@ -73,7 +73,7 @@ final class HalfClosedOutput implements WritableByteChannel {
                 tryAgain();
                 return;
             }
-            againMs = 1;
+            retryMs = 1;
         }
     }
 
@@ -92,14 +92,14 @@ final class HalfClosedOutput implements WritableByteChannel {
     public void close() {}
 
     private void tryAgain() {
-        if (!againIsDue) {
-            againIsDue = true;
+        if (!isRetryScheduled) {
+            isRetryScheduled = true;
             Runnable again = () -> {
-                againIsDue = false;
+                isRetryScheduled = false;
                 flush();
             };
-            var unused = channel.eventLoop().schedule(again, againMs, TimeUnit.MILLISECONDS);
-            againMs = Math.min(2 * againMs, AGAIN_MS_MAX);
+            var unused = channel.eventLoop().schedule(again, retryMs, TimeUnit.MILLISECONDS);
+            retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
         }
     }
 }

@@ -9,7 +9,7 @@ public final class OutputWatch {
     private static final int STALL_PONGS = 15;
 
     private final Channel channel;
-    private final Intake intake;
+    private final BackPressure backPressure;
     private final long pingMs;
     private final long pongMs;
     /** Time since which too much output has waited for the client; otherwise 0. */
@@ -18,15 +18,15 @@ public final class OutputWatch {
     /** The number of changes of writability at {@link #fullSinceNs}. */
     private int writabilityChanges;
 
-    private @Nullable TcpLiveness pulse;
+    private @Nullable TcpLiveness liveness;
 
     /**
      * @param pingMs eight times the interval of checks of the client's machine
      * @param pongMs time without any response after which the client's machine is lost
      */
-    public OutputWatch(Intake intake, long pingMs, long pongMs) {
-        this.channel = intake.channel;
-        this.intake = intake;
+    public OutputWatch(BackPressure backPressure, long pingMs, long pongMs) {
+        this.channel = backPressure.channel;
+        this.backPressure = backPressure;
         this.pingMs = pingMs;
         this.pongMs = pongMs;
     }
@@ -54,18 +54,18 @@ public final class OutputWatch {
         boolean full = !channel.isWritable();
         if (!full) {
             fullSinceNs = 0;
-        } else if (fullSinceNs == 0 || writabilityChanges != intake.writabilityChanges) {
-            writabilityChanges = intake.writabilityChanges;
+        } else if (fullSinceNs == 0 || writabilityChanges != backPressure.writabilityChanges) {
+            writabilityChanges = backPressure.writabilityChanges;
             fullSinceNs = nowNs;
         }
         if (!full && !answering) {
-            pulse = null;
+            liveness = null;
             return false;
         }
-        TcpLiveness known = pulse;
+        TcpLiveness known = liveness;
         if (known == null) {
             known = TcpLiveness.of(channel, pingMs, pongMs, nowNs);
-            pulse = known;
+            liveness = known;
         }
         return known.isLost(nowNs) || (full && mustRead && nowNs - fullSinceNs >= stallMs(pongMs) * 1_000_000);
     }

@@ -20,7 +20,7 @@ public final class RefusalLog {
     /** Longest quiet time. A cause that returns after this long begins again with the shortest quiet time. */
     private static final long QUIET_NS_MAX = 600 * SECOND_NS;
 
-    private static final long LOOK_MS = 1_000;
+    private static final long CHECK_MS = 1_000;
 
     /** The last episode of a cause. */
     private static final class Episode {
@@ -40,7 +40,7 @@ public final class RefusalLog {
     // Guarded by this object. The flag may be read without that.
     private final Map<RefusalCause, Episode> episodes = new EnumMap<>(RefusalCause.class);
     private volatile boolean awaitsSuccess;
-    private boolean hasLook;
+    private boolean isCheckScheduled;
 
     /** @param timer runs a task after so many milliseconds */
     public RefusalLog(Clock clock, BiConsumer<Long, Runnable> timer) {
@@ -72,7 +72,7 @@ public final class RefusalLog {
             synchronized (this) {
                 awaitsSuccess = false;
                 episodes.values().forEach(episode -> episode.awaitsSuccess = false);
-                lookLater();
+                scheduleCheck();
             }
         }
     }
@@ -88,29 +88,29 @@ public final class RefusalLog {
         }
         episode.lastNs = nowNs;
         if (cause == RefusalCause.CONNECTIONS) {
-            lookLater();
+            scheduleCheck();
         } else {
             episode.awaitsSuccess = true;
             awaitsSuccess = true;
         }
     }
 
-    private void lookLater() {
-        if (!hasLook) {
-            hasLook = true;
-            timer.accept(LOOK_MS, this::look);
+    private void scheduleCheck() {
+        if (!isCheckScheduled) {
+            isCheckScheduled = true;
+            timer.accept(CHECK_MS, this::endQuietEpisodes);
         }
     }
 
-    private synchronized void look() {
-        hasLook = false;
+    private synchronized void endQuietEpisodes() {
+        isCheckScheduled = false;
         long nowNs = clock.monotonicNs();
         episodes.forEach((cause, episode) -> {
             if (episode.count == 0 || episode.awaitsSuccess) {
                 return;
             }
             if (nowNs - episode.lastNs < episode.quietNs) {
-                lookLater();
+                scheduleCheck();
                 return;
             }
             LOG.info(

@@ -14,9 +14,9 @@ import java.util.function.BooleanSupplier;
  */
 public final class TcpLiveness {
     private final BooleanSupplier unanswered;
-    private final long lookNs;
+    private final long checkIntervalNs;
     private final long lostNs;
-    private long lookedNs;
+    private long checkedNs;
     private boolean silent;
     private long silentSinceNs;
 
@@ -27,9 +27,9 @@ public final class TcpLiveness {
      */
     TcpLiveness(BooleanSupplier unanswered, long lookMs, long lostMs, long nowNs) {
         this.unanswered = unanswered;
-        lookNs = lookMs * 1_000_000;
+        checkIntervalNs = lookMs * 1_000_000;
         lostNs = lostMs * 1_000_000;
-        lookedNs = nowNs;
+        checkedNs = nowNs;
     }
 
     /**
@@ -50,10 +50,10 @@ public final class TcpLiveness {
 
     /** Checks the peer if a check is due. True if the peer hasn't responded for too long. */
     public boolean isLost(long nowNs) {
-        if (nowNs - lookedNs < lookNs) {
+        if (nowNs - checkedNs < checkIntervalNs) {
             return false;
         }
-        lookedNs = nowNs;
+        checkedNs = nowNs;
         boolean before = silent;
         silent = unanswered.getAsBoolean();
         if (silent && !before) {

@@ -17,26 +17,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The parts of a shard that erasing uses.
  *
- * @param keep completes when the events up to a position would outlive a loss of Redis
- * @param places null for an interim owner
+ * @param awaitDurable completes when the events up to a position would outlive a loss of Redis
+ * @param targets null for an interim owner
  * @param withinMs {@code erase_within}
  */
 public record ErasePorts(
         StreamDirectory streams,
         StreamReads reads,
         ManagedLiveLog liveLog,
-        BiFunction<LiveStream, Position, Future<Void>> keep,
-        @Nullable Places places,
+        BiFunction<LiveStream, Position, Future<Void>> awaitDurable,
+        @Nullable ErasureTargets targets,
         long withinMs,
         BooleanSupplier stopping,
         EventLoop.Current loops,
         Clock clock) {
-    Places here() {
-        if (places == null || stopping.getAsBoolean()) {
+    ErasureTargets targetsOrRefuse() {
+        if (targets == null || stopping.getAsBoolean()) {
             throw Problem.unavailable(
                     Problem.Stored.NO, "nothing can be erased while the shard starts or stops; try again");
         }
-        return places;
+        return targets;
     }
 
     Future<Void> pause(long ms) {

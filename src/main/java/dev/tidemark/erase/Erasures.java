@@ -56,7 +56,7 @@ public final class Erasures {
             }
             // A call that failed halfway has hidden the events of all members, and only some have erased them.
             return reads.scan(name, newest)
-                    .compose(scan -> Nearest.event(scan, true))
+                    .compose(scan -> FirstEvent.event(scan, true))
                     .compose(last -> makeFinal(name, last)
                             .map(seam -> Position.max(
                                     last,
@@ -91,7 +91,7 @@ public final class Erasures {
                 throw Problem.unavailable(Problem.Stored.NO, "members " + seam.missingMembers() + " don't respond");
             }
             if (event.isAfter(seam.frontier())) {
-                throw Hiding.provisional(seam.generation(), event);
+                throw ErasureRecorder.provisional(seam.generation(), event);
             }
             return seam;
         });

@@ -14,7 +14,7 @@ import io.vertx.core.Promise;
  * them. The fold does the trim, and so never goes above the watermark. Under an acceptance window, the last entries of
  * a quiet stream stay above the watermark for good; these entries are replaced by blanks.
  */
-final class LiveSweep implements PlaceSweep.Steps {
+final class LiveSweep implements TargetSweep.Steps {
     private static final int PAGE = 128;
     private static final int WAITS_MAX = 10;
     private static final long WAIT_MS = 500;
@@ -45,7 +45,7 @@ final class LiveSweep implements PlaceSweep.Steps {
 
     @Override
     public Future<?> sweepShared() {
-        return ports.here().rewriteRedisFile();
+        return ports.targetsOrRefuse().rewriteRedisFile();
     }
 
     private synchronized Future<?> blank(StripeId stripe, Erasure erasure) {
@@ -101,7 +101,7 @@ final class LiveSweep implements PlaceSweep.Steps {
 
         private Future<?> trim(Position entry, Position through) {
             stream.erasing.sweepBelow(Position.max(stream.sweepsBelow(), through.next()));
-            return ports.here()
+            return ports.targetsOrRefuse()
                     .trim(stream)
                     .compose(trimmed -> ports.liveLog().range(stripe, Position.ZERO, entry, 1))
                     .compose(left -> left.events().isEmpty()

@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
 
 /**
  * Removes erased payloads from a shard's four kinds of storage: Redis, the shared queue, the streams' folders, and
- * their segments. Each kind has its own {@link PlaceSweep}, and none waits for another. None gets a payload back from
+ * their segments. Each kind has its own {@link TargetSweep}, and none waits for another. None gets a payload back from
  * another, because each new copy is blanked. A stream's record shows an erasure as swept only after all four sweeps, so
  * a kill at any step loses nothing.
  */
 public final class Sweeper {
     private final ErasePorts ports;
-    private final PlaceSweep segments;
-    private final List<PlaceSweep> places;
+    private final TargetSweep segments;
+    private final List<TargetSweep> sweeps;
 
     // Guarded by this.
     private final Map<StreamId, Integer> singlesByStream = new HashMap<>();
@@ -37,28 +37,28 @@ public final class Sweeper {
 
     public Sweeper(ErasePorts ports) {
         this.ports = ports;
-        segments = ofOwnFiles((stream, erasure) -> ports.here().sweepSegments(stream, erasure));
-        places = List.of(
-                new PlaceSweep(ports, new LiveSweep(ports), this::storeProgress),
-                new PlaceSweep(ports, new InQueue(), this::storeProgress),
-                ofOwnFiles((stream, erasure) -> ports.here().sweepFolder(stream, erasure)),
+        segments = ofOwnFiles((stream, erasure) -> ports.targetsOrRefuse().sweepSegments(stream, erasure));
+        sweeps = List.of(
+                new TargetSweep(ports, new LiveSweep(ports), this::storeProgress),
+                new TargetSweep(ports, new InQueue(), this::storeProgress),
+                ofOwnFiles((stream, erasure) -> ports.targetsOrRefuse().sweepFolder(stream, erasure)),
                 segments);
     }
 
-    private final class InQueue implements PlaceSweep.Steps {
+    private final class InQueue implements TargetSweep.Steps {
         @Override
         public boolean isReady(StreamId stream) {
-            return !ports.here().isLeavingQueue(stream);
+            return !ports.targetsOrRefuse().isLeavingQueue(stream);
         }
 
         @Override
         public Future<?> sweepShared() {
-            return ports.here().sweepQueue();
+            return ports.targetsOrRefuse().sweepQueue();
         }
     }
 
-    private PlaceSweep ofOwnFiles(BiFunction<KeeperStream, Erasure, Future<?>> sweep) {
-        PlaceSweep.Steps steps = new PlaceSweep.Steps() {
+    private TargetSweep ofOwnFiles(BiFunction<KeeperStream, Erasure, Future<?>> sweep) {
+        TargetSweep.Steps steps = new TargetSweep.Steps() {
             @Override
             public Future<?> sweep(KeeperStream stream, Erasure erasure) {
                 return ports.streams()
@@ -66,7 +66,7 @@ public final class Sweeper {
                                 stream.id(), () -> sweep.apply(stream, erasure).mapEmpty());
             }
         };
-        return new PlaceSweep(ports, steps, this::storeProgress);
+        return new TargetSweep(ports, steps, this::storeProgress);
     }
 
     /** Updates the sweeps for a stream that was found or deleted, or has another record or archive. Any thread. */
@@ -76,26 +76,26 @@ public final class Sweeper {
         }
         if (stream.isDeleted()) {
             count(stream.id(), 0);
-            places.forEach(place -> place.forget(stream.id()));
+            sweeps.forEach(place -> place.forget(stream.id()));
         } else {
-            note(stream.record());
+            track(stream.record());
         }
     }
 
     /** Schedules the sweeps for a record's erasures. Any thread. */
-    public void note(StreamRecord record) {
+    public void track(StreamRecord record) {
         Erasure erasure = record.erasure();
         if (erasure.isEmpty()) {
             return;
         }
         count(record.id(), erasure.entries());
         long stamp = erasure.stamp();
-        places.forEach(place -> place.note(record.id(), erasure, stamp));
+        sweeps.forEach(place -> place.track(record.id(), erasure, stamp));
         compareWithTier(record.id(), erasure);
     }
 
     private void compareWithTier(StreamId stream, Erasure erasure) {
-        Places here = ports.places();
+        ErasureTargets here = ports.targets();
         if (here == null) {
             return;
         }
@@ -109,7 +109,7 @@ public final class Sweeper {
     }
 
     private Future<?> compareOnceListed() {
-        Places here = ports.places();
+        ErasureTargets here = ports.targets();
         if (here != null && here.knowsSegments()) {
             takeUncompared().forEach(this::compareWithTier);
         }
@@ -124,22 +124,22 @@ public final class Sweeper {
 
     /** Stores in a stream's record the stamp up to which all four sweeps are done. */
     private Future<?> storeProgress(KeeperStream stream) {
-        List<PlaceSweep.Swept> all = new ArrayList<>();
-        for (PlaceSweep place : places) {
-            PlaceSweep.Swept swept = place.swept(stream.id());
+        List<TargetSweep.Swept> all = new ArrayList<>();
+        for (TargetSweep place : sweeps) {
+            TargetSweep.Swept swept = place.swept(stream.id());
             if (swept == null) {
                 return Future.succeededFuture();
             }
             all.add(swept);
         }
-        PlaceSweep.Swept least = Collections.min(all, Comparator.comparingLong(PlaceSweep.Swept::stamp));
+        TargetSweep.Swept least = Collections.min(all, Comparator.comparingLong(TargetSweep.Swept::stamp));
         return ports.streams()
                 .revise(
                         stream,
                         now -> now.isSwept() || least.stamp() < now.swept()
                                 ? now
                                 : now.sweptThrough(least.stamp(), least.beganMs()))
-                .onSuccess(stored -> note(stream.record()));
+                .onSuccess(stored -> track(stream.record()));
     }
 
     private synchronized void count(StreamId stream, int now) {
@@ -154,13 +154,13 @@ public final class Sweeper {
 
     /** Age of the oldest erasure that isn't swept. */
     public long lagMs() {
-        return places.stream().mapToLong(PlaceSweep::lagMs).max().orElse(0);
+        return sweeps.stream().mapToLong(TargetSweep::lagMs).max().orElse(0);
     }
 
     /** A message if a sweep fails or is overdue; otherwise empty. */
     public String warning() {
-        String trouble = places.stream()
-                .map(PlaceSweep::trouble)
+        String trouble = sweeps.stream()
+                .map(TargetSweep::trouble)
                 .filter(one -> !one.isEmpty())
                 .distinct()
                 .collect(Collectors.joining("; "));
@@ -170,10 +170,10 @@ public final class Sweeper {
     }
 
     /** The periodic jobs. Each must repeat by itself, one call at a time, so that none waits for another. */
-    public List<Supplier<Future<?>>> beats() {
+    public List<Supplier<Future<?>>> periodicJobs() {
         List<Supplier<Future<?>>> beats = new ArrayList<>();
         beats.add(this::compareOnceListed);
-        places.forEach(place -> beats.add(place::beat));
+        sweeps.forEach(place -> beats.add(place::tick));
         return beats;
     }
 }

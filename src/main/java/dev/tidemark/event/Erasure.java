@@ -185,7 +185,7 @@ public record Erasure(
 
     private Slice blank(Chunk chunk, int i) {
         ChunkBuilder given = ChunkBuilder.inGivenOrder(chunk.generation(), 1, 512);
-        given.addGiven(
+        given.addForReader(
                 copy(new Slice(chunk, i, i + 1)).chunk(), 0, chunk.cursor(i).bytes(), chunk.provisional(i));
         return given.seal().slice();
     }

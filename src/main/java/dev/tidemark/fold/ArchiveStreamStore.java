@@ -12,7 +12,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.livelog.LiveLogException;
-import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.AdoptedKeyState;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Map;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Creates, changes and deletes the streams that have their own folder. A stream's record is the file {@code
  * stream.json} in that folder, and Redis has a copy. Disk writes run on the stream's lane, which owns the archive.
  */
-public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
+public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.Store {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveStreamStore.class);
     static final long REMOVE_RETRY_MS = 1_000;
 
@@ -99,10 +99,10 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
      * Checks a stream's archive for missing files. Returns true if the newest files were lost while the server was
      * running. Blocks.
      *
-     * @see Archive#look
+     * @see Archive#quickCheck
      */
-    boolean look(StreamRecord record) {
-        return archive.look(record);
+    boolean checkFiles(StreamRecord record) {
+        return archive.quickCheck(record);
     }
 
     /** Forgets an idle stream. Its row in the shared queue still names its folder. Call this on the stream's lane. */
@@ -203,38 +203,38 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     @Override
     public Future<Void> replace(StreamRecord record) {
         return written(record, () -> {
-            archive.prove(record);
+            archive.verify(record);
             records.update(record);
         });
     }
 
     @Override
-    public Future<@Nullable KeyNote> note(LiveStream stream) {
+    public Future<@Nullable AdoptedKeyState> keyState(LiveStream stream) {
         StreamId id = stream.id();
         return fold.of(id)
                 .exclusively(
                         id,
-                        () -> Optional.ofNullable(KeyNoteFile.read(archive(id).path())))
-                .<@Nullable KeyNote>map(note -> note.orElse(null));
+                        () -> Optional.ofNullable(KeyStateFile.read(archive(id).path())))
+                .<@Nullable AdoptedKeyState>map(note -> note.orElse(null));
     }
 
     @Override
-    public Future<Void> note(LiveStream stream, KeyNote note) {
+    public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
         StreamId id = stream.id();
         return fold.of(id)
                 .exclusively(id, () -> {
                     StreamArchive own = archive(id);
-                    own.proveFolder();
-                    KeyNoteFile.write(own.path(), note);
+                    own.verifyFolder();
+                    KeyStateFile.write(own.path(), note);
                     return note;
                 })
                 .mapEmpty();
     }
 
     @Override
-    public Future<Void> bury(StreamRecord record) {
+    public Future<Void> markDeleted(StreamRecord record) {
         return written(record, () -> {
-            archive.proveUnlessGone(record);
+            archive.verifyUnlessGone(record);
             var unused = records.bury(record);
         });
     }
@@ -242,7 +242,7 @@ public final class ArchiveStreamStore implements RecordStore, KeyNote.Store {
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         return written(from, () -> {
-            archive.prove(from);
+            archive.verify(from);
             archive.release(from.id());
             fold.of(from.id()).forget(from.id());
             records.rename(history.record(), next.record());

@@ -35,7 +35,7 @@ final class ArchivedStripes {
     private ArchivedStripes() {}
 
     /** How far an event's id may lie before the id of its entry in Redis. */
-    static long behindMs(LiveStream stream, boolean windowed) {
+    static long idLagMs(LiveStream stream, boolean windowed) {
         return windowed ? stream.settings().acceptanceWindowMs() + SLACK_MS : 0;
     }
 
@@ -44,7 +44,7 @@ final class ArchivedStripes {
      * the stream's events arrive in order.
      */
     static long neededMs(LiveStream stream) {
-        return stream.settings().arrivesInOrder() ? 0 : behindMs(stream, true);
+        return stream.settings().arrivesInOrder() ? 0 : idLagMs(stream, true);
     }
 
     /** The ordinals that the archive accounts for, by stripe. The stream must be open. */
@@ -79,14 +79,14 @@ final class ArchivedStripes {
      * earlier arrivals are archived too.
      */
     private static Position scanStart(LiveStream stream, ArchiveAppender archive) {
-        return new Position(Math.max(0, archive.end().watermark().ms() - behindMs(stream, true)), 0);
+        return new Position(Math.max(0, archive.end().watermark().ms() - idLagMs(stream, true)), 0);
     }
 
     /** Describes the archived part of a stripe, for the keeper that opens the stripe. */
     static Archived archived(LiveStream stream, ArchiveAppender archive, int stripe) {
         ArchiveCount end = archive.end();
         Position watermark = end.watermark();
-        long last = Math.max(end.lastOrdinal(stripe), archive.provenOrdinal(stripe));
+        long last = Math.max(end.lastOrdinal(stripe), archive.verifiedOrdinal(stripe));
         long windowMs = stream.settings().acceptanceWindowMs();
         if (stream.settings().arrivesInOrder()) {
             return new Archived(
@@ -95,8 +95,8 @@ final class ArchivedStripes {
                     end.lastOrdinal(stripe),
                     List.of(),
                     watermark,
-                    untold(archive, stripe),
-                    archive.provenThrough());
+                    unreportedLoss(archive, stripe),
+                    archive.verifiedThrough());
         }
         Position start = scanStart(stream, archive);
         ArchivedOrdinals newest = archive.ordinalsAbove(start).getOrDefault(stripe, ArchivedOrdinals.NONE);
@@ -113,8 +113,8 @@ final class ArchivedStripes {
                 end.lastOrdinal(stripe),
                 open,
                 Position.min(after, watermark),
-                newest.untold(),
-                archive.provenThrough());
+                newest.unreportedLoss(),
+                archive.verifiedThrough());
     }
 
     /** The newest archived event; null if the archive has none. */
@@ -138,12 +138,12 @@ final class ArchivedStripes {
      * Finds an archived loss that no reader has passed yet, because the process was killed before it archived a later
      * event. Null if there is none.
      */
-    private static @Nullable Gap untold(ArchiveAppender archive, int stripe) {
+    private static @Nullable Gap unreportedLoss(ArchiveAppender archive, int stripe) {
         boolean lostAny = archive.count().of(stripe).lost() > 0;
         return lostAny
                 ? archive.ordinalsAbove(archive.end().watermark())
                         .getOrDefault(stripe, ArchivedOrdinals.NONE)
-                        .untold()
+                        .unreportedLoss()
                 : null;
     }
 }

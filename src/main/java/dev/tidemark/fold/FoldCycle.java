@@ -8,7 +8,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
-import dev.tidemark.keeper.SealedChunks;
+import dev.tidemark.keeper.FoldCallbacks;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
@@ -52,20 +52,20 @@ class FoldCycle {
     private static final Logger LOG = LoggerFactory.getLogger(FoldCycle.class);
     private static final int LOOK_AHEAD = 500;
 
-    private final SealedChunks keepers;
+    private final FoldCallbacks keepers;
     private final LiveLogReader reader;
     private final LiveLogTrimmer trimmer;
     private final TrimBounds bounds;
     private final SafeMark safe;
     private final Clock clock;
 
-    private final TrimWindow trims;
+    private final TrimPlanner trims;
 
     private volatile boolean stopping;
 
     /** @param safe nothing above this mark is trimmed */
     FoldCycle(
-            SealedChunks keepers,
+            FoldCallbacks keepers,
             LiveLogReader reader,
             LiveLogTrimmer trimmer,
             TrimBounds bounds,
@@ -77,7 +77,7 @@ class FoldCycle {
         this.bounds = bounds;
         this.safe = safe;
         this.clock = clock;
-        this.trims = new TrimWindow(reader);
+        this.trims = new TrimPlanner(reader);
     }
 
     /** Makes running cycles end after their current slice. */
@@ -96,10 +96,10 @@ class FoldCycle {
         }
         return Future.succeededFuture()
                 .compose(begun -> {
-                    fold.proven(proveBeforeFold(fold));
-                    return know(fold);
+                    fold.verified(verifyBeforeFold(fold));
+                    return loadState(fold);
                 })
-                .compose(known -> Mending.run(reader, fold))
+                .compose(known -> HoleRepair.run(reader, fold))
                 .compose(mended -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
                 .map(folded -> foldLossesAtEnd(fold))
                 .compose(folded -> trim(fold).transform(trimmed -> {
@@ -109,30 +109,30 @@ class FoldCycle {
     }
 
     /** Step 0: verifies the archive's files before a fold. Returns the position up to which they are intact. */
-    Position proveBeforeFold(StreamFold fold) {
-        return fold.archive.proveBeforeFold();
+    Position verifyBeforeFold(StreamFold fold) {
+        return fold.archive.verifyBeforeFold();
     }
 
     /** Verifies the archive's files before a trim. Returns the position up to which they are intact. */
-    Position prove(StreamFold fold) {
-        return fold.archive.prove();
+    Position verifyBeforeTrim(StreamFold fold) {
+        return fold.archive.verify();
     }
 
     /**
      * Loads the archived ordinals and the start of the live log, at the first fold or after files were lost. A failure
      * of Redis is ignored here: only trims need the live log, and events in memory can be folded without it.
      */
-    private Future<Void> know(StreamFold fold) {
+    private Future<Void> loadState(StreamFold fold) {
         if (fold.knowsArchive()) {
             return Future.succeededFuture();
         }
         fold.archiveHas(ArchivedStripes.accounted(fold.stream, fold.archive));
-        TrimWindow.learnFromMemory(fold);
-        return knowLiveLog(fold).otherwiseEmpty();
+        TrimPlanner.learnFromMemory(fold);
+        return loadLiveLog(fold).otherwiseEmpty();
     }
 
-    private Future<Void> knowLiveLog(StreamFold fold) {
-        return fold.knowsLiveLog() ? Future.succeededFuture() : trims.lookAtLiveLog(fold, Position.ZERO);
+    private Future<Void> loadLiveLog(StreamFold fold) {
+        return fold.knowsLiveLog() ? Future.succeededFuture() : trims.inspectLiveLog(fold, Position.ZERO);
     }
 
     private Future<Void> foldAll(StreamFold fold, Position target) {
@@ -152,13 +152,13 @@ class FoldCycle {
 
     /** Steps 1 to 6 for one slice; false if there was nothing to fold. */
     Future<Boolean> foldSlice(StreamFold fold) {
-        return know(fold).compose(known -> take(fold)).compose(slices -> {
+        return loadState(fold).compose(known -> take(fold)).compose(slices -> {
             if (slices.isEmpty()) {
                 return fold.isRefolding() ? endSearch(fold) : Future.succeededFuture(false);
             }
             SliceCheck check = new SliceCheck(fold, slices, List.of());
             if (check.hasLost()) {
-                return secondLook(fold, slices);
+                return reread(fold, slices);
             }
             // A stripe whose events have left memory may have lost its next events. The events of other stripes would
             // then move W past that hole.
@@ -268,7 +268,7 @@ class FoldCycle {
      * Reads the slice from Redis again, because ordinals are missing. Redis may have the events, or a later append that
      * marks their ordinals as void.
      */
-    private Future<Boolean> secondLook(StreamFold fold, List<Slice> slices) {
+    private Future<Boolean> reread(StreamFold fold, List<Slice> slices) {
         Position last = slices.get(slices.size() - 1).last();
         return fromRedis(fold, last).compose(again -> {
             boolean fuller =
@@ -405,12 +405,12 @@ class FoldCycle {
             }
             return Future.succeededFuture();
         }
-        return knowLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
+        return loadLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
             Position below = trimBelow(fold, wanted);
             if (!fold.hasLiveBelow(below)) {
                 return Future.succeededFuture();
             }
-            throwUnlessProven(fold);
+            throwUnlessVerified(fold);
             List<Future<Long>> removed = new ArrayList<>();
             for (int s = 0; s < fold.stream.stripes(); s++) {
                 removed.add(trimmer.trim(fold.stream.stripe(s), below));
@@ -420,7 +420,7 @@ class FoldCycle {
             }
             return Future.join(removed).compose(all -> {
                 fold.trimmed(below, removed.stream().mapToLong(Future::result).sum());
-                return trims.lookAtLiveLog(fold, below.previous())
+                return trims.inspectLiveLog(fold, below.previous())
                         .compose(seen -> learnt ? trim(fold) : Future.succeededFuture());
             });
         });
@@ -438,9 +438,9 @@ class FoldCycle {
     }
 
     /** Throws if the archive's files no longer hold all folded events. Nothing may be trimmed in that case. */
-    void throwUnlessProven(StreamFold fold) {
+    void throwUnlessVerified(StreamFold fold) {
         Position before = fold.archivedThrough();
-        if (!prove(fold).equals(before)) {
+        if (!verifyBeforeTrim(fold).equals(before)) {
             throw new ArchiveException(
                     ArchiveException.Kind.DAMAGED,
                     "files of the archive were lost: what they held is folded again first");

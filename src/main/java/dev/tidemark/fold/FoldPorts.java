@@ -2,7 +2,7 @@ package dev.tidemark.fold;
 
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.keeper.SealedChunks;
+import dev.tidemark.keeper.FoldCallbacks;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogTrimmer;
 import dev.tidemark.runtime.Clock;
@@ -19,7 +19,7 @@ import java.util.function.Function;
  * @param prunable no archive file with an event above this mark is removed
  */
 public record FoldPorts(
-        SealedChunks keepers,
+        FoldCallbacks keepers,
         LiveLogReader reader,
         LiveLogTrimmer trimmer,
         Function<StreamId, ? extends ArchiveAppender> archives,

@@ -77,7 +77,7 @@ final class FoldQueue {
                 return null;
             }
             if (first.isQueued()) {
-                first.fold.called();
+                first.fold.dequeued();
                 running++;
                 return first.fold;
             }
@@ -111,7 +111,7 @@ final class FoldQueue {
         List<StreamFold> all = new ArrayList<>();
         for (Entry entry = entries.poll(); entry != null; entry = entries.poll()) {
             if (entry.isQueued()) {
-                entry.fold.called();
+                entry.fold.dequeued();
                 running++;
                 all.add(entry.fold);
             }

@@ -60,7 +60,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private final FoldCycle cycle;
     private final Clock clock;
     private final CallerContext callers;
-    private final FoldFigures figures;
+    private final FoldMetrics metrics;
     private final Map<StreamId, StreamFold> folds = new ConcurrentHashMap<>();
     /** Used only on the fold's thread. */
     private final FoldQueue queue;
@@ -73,9 +73,9 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private boolean isPausing;
     private volatile boolean stopped;
 
-    FoldVerticle(FoldPorts ports, CallerContext callers, FoldFigures figures, int trimsMax) {
+    FoldVerticle(FoldPorts ports, CallerContext callers, FoldMetrics metrics, int trimsMax) {
         this.trimsMax = trimsMax;
-        this.figures = figures;
+        this.metrics = metrics;
         this.ports = ports;
         this.callers = callers;
         clock = ports.clock();
@@ -236,7 +236,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     void forget(StreamId stream) {
         StreamFold fold = folds.remove(stream);
         if (fold != null) {
-            figures.failing.remove(fold.stream);
+            metrics.failing.remove(fold.stream);
         }
     }
 
@@ -319,10 +319,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         }
         run.onComplete(ended -> {
             if (fold.foldedEvents() > folded) {
-                figures.times.add(clock.monotonicNs() - beganNs);
+                metrics.times.add(clock.monotonicNs() - beganNs);
             }
-            figures.folded.add(fold.foldedEvents() - folded);
-            figures.trimmed.add(fold.trimmedEvents() - trimmed);
+            metrics.folded.add(fold.foldedEvents() - folded);
+            metrics.trimmed.add(fold.trimmedEvents() - trimmed);
             ended(fold, ended);
         });
     }
@@ -357,7 +357,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
             }
             long retryAtNs = trimmed ? 0 : clock.monotonicNs() + TRIM_RETRY_NS;
             fold.succeeded(clock.wallMs(), retryAtNs, cycle.overRetained(fold));
-            figures.failing.remove(fold.stream);
+            metrics.failing.remove(fold.stream);
             keepWithinBytes(fold);
             waiting.forEach(promise -> promise.tryComplete(ended.result()));
         } else {
@@ -388,8 +388,8 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
             return;
         }
         int failures = fold.countFailure();
-        figures.failures.increment();
-        figures.failing.add(fold.stream);
+        metrics.failures.increment();
+        metrics.failing.add(fold.stream);
         long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, failures));
         String reason = String.valueOf(cause.getMessage());
         fold.failed(clock.wallMs(), reason, clock.monotonicNs() + backoffNs, cycle.overRetained(fold));

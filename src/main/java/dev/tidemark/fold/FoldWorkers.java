@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  * mostly waits for the disk. All generations of a stream share one lane, so their cycles keep their order. Any thread.
  */
 public final class FoldWorkers implements Folds, ArchivedState {
-    public final FoldFigures figures;
+    public final FoldMetrics metrics;
     private final List<FoldVerticle> lanes;
 
-    private FoldWorkers(List<FoldVerticle> lanes, FoldFigures figures) {
+    private FoldWorkers(List<FoldVerticle> lanes, FoldMetrics metrics) {
         this.lanes = List.copyOf(lanes);
-        this.figures = figures;
+        this.metrics = metrics;
     }
 
     /**
@@ -39,7 +39,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
      * @param trimsMax most trims that one worker waits for while it folds other streams
      */
     public static FoldWorkers over(FoldPorts ports, CallerContext callers, int count, int trimsMax) {
-        FoldFigures figures = new FoldFigures();
+        FoldMetrics figures = new FoldMetrics();
         List<FoldVerticle> lanes = IntStream.range(0, count)
                 .mapToObj(lane -> new FoldVerticle(ports, callers, figures, trimsMax))
                 .toList();
@@ -118,7 +118,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
     }
 
     @Override
-    public Future<Position> copiedSeam(LiveStream stream) {
+    public Future<Position> watermarkInRedis(LiveStream stream) {
         return of(stream.id()).copiedSeam(stream);
     }
 

@@ -55,7 +55,7 @@ final class LiveMerge {
         Future<Void> all = Future.succeededFuture();
         for (int i = 0; i < stream.stripes(); i++) {
             int stripe = i;
-            long behindMs = ArchivedStripes.behindMs(stream, stream.snapshot(i).hasWindow());
+            long behindMs = ArchivedStripes.idLagMs(stream, stream.snapshot(i).hasWindow());
             OrdinalSet known = accounted.get(i).copy();
             all = all.compose(done -> read(stripe, after, behindMs, known));
         }

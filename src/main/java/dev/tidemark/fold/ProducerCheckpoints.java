@@ -55,12 +55,12 @@ final class ProducerCheckpoints {
         if (!known && !archive.hasProducers()) {
             return List.of();
         }
-        know();
+        load();
         ProducerHistory history = histories.get(stripe);
         return history == null ? List.of() : history.all();
     }
 
-    private void know() {
+    private void load() {
         if (known) {
             return;
         }
@@ -88,7 +88,7 @@ final class ProducerCheckpoints {
         if (!known && found.isEmpty() && !newFile) {
             return;
         }
-        know();
+        load();
         // The histories are ahead of the archive until the slice is published, and the write may still fail.
         known = false;
         ahead = true;

@@ -190,7 +190,7 @@ final class SliceCheck {
         for (Loss loss : known) {
             if (loss.isUnread() && loss.ordinals().last() <= lastOrdinal) {
                 // Events stay in memory until they are archived, so other ordinals are void unless files were lost.
-                long proven = fold.archive.provenOrdinal(0);
+                long proven = fold.archive.verifiedOrdinal(0);
                 long first = loss.ordinals().first();
                 for (OrdinalRange range : accounted.missing(new OrdinalRange(
                         Math.min(proven + 1, first), loss.ordinals().last()))) {

@@ -29,7 +29,7 @@ public record StreamEnd(
         @Nullable Finish finish,
         @Nullable String sequence,
         ArchiveCount count,
-        Figures figures) {
+        Metrics metrics) {
 
     /**
      * The archived state of one stripe.
@@ -39,7 +39,7 @@ public record StreamEnd(
     public record Stripe(Archived archived, @Nullable List<StoredRequest> requests) {}
 
     /** The archive's extent and size, as the methods of the same names in {@link ArchiveReader} return them. */
-    public record Figures(Position earliest, long events, long bytes, List<Gap> removed) {}
+    public record Metrics(Position earliest, long events, long bytes, List<Gap> removed) {}
 
     /** The end of a stream that has archived nothing. */
     public static StreamEnd empty(int stripes) {
@@ -49,7 +49,7 @@ public record StreamEnd(
                 null,
                 null,
                 new ArchiveCount(Position.ZERO, Map.of(), 0),
-                new Figures(Position.ZERO, 0, 0, List.of()));
+                new Metrics(Position.ZERO, 0, 0, List.of()));
     }
 
     /**
@@ -71,6 +71,6 @@ public record StreamEnd(
                 Finish.of(newest),
                 newest == null ? null : newest.sequence(),
                 archive.count(),
-                new Figures(whole.earliest(), whole.events(), whole.bytes(), whole.removed()));
+                new Metrics(whole.earliest(), whole.events(), whole.bytes(), whole.removed()));
     }
 }

@@ -185,7 +185,7 @@ final class StreamFold {
      * Records the position up to which the archive's files were verified. If the last slice didn't end there, the
      * cached state of archive and live log is dropped. If the position is below W, a search for the lost events begins.
      */
-    void proven(Position through) {
+    void verified(Position through) {
         if (!knowsArchive() || !through.equals(archivedThrough)) {
             refoldThrough = through.isBefore(archive.watermark()) ? archive.watermark() : Position.ZERO;
         }
@@ -224,7 +224,7 @@ final class StreamFold {
         // loss.
         Position end = Position.max(refoldThrough, archive.readableThrough().next());
         Position withFree = Position.max(end, memory.losses().through());
-        return there.missingThrough(archive.provenOrdinal(stripe)).stream()
+        return there.missingThrough(archive.verifiedOrdinal(stripe)).stream()
                 .map(range -> new Loss(
                         stripe,
                         startWatermark,
@@ -279,11 +279,11 @@ final class StreamFold {
                     bytes = 0;
                 }
             }
-            noteLastArchived(slice);
+            recordLastArchived(slice);
         }
     }
 
-    private void noteLastArchived(Slice slice) {
+    private void recordLastArchived(Slice slice) {
         Chunk chunk = slice.chunk();
         int left = lastArchived.size();
         for (int i = slice.to() - 1; i >= slice.from() && left > 0; i--) {
@@ -374,7 +374,7 @@ final class StreamFold {
     }
 
     /** Records that the queue has chosen this stream for the next cycle. */
-    void called() {
+    void dequeued() {
         state = State.OPENING;
     }
 

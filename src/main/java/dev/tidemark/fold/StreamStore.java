@@ -10,7 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.runtime.CallerContext;
-import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.AdoptedKeyState;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>A young stream's move to its folder runs on the stream's lane. So each change of a young stream is also submitted
  * on that lane, but waits for its fsync without holding the lane.
  */
-public final class StreamStore implements RecordStore, KeyNote.Store {
+public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     private static final Logger LOG = LoggerFactory.getLogger(StreamStore.class);
 
     private final SharedQueue queue;
@@ -77,11 +77,11 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
      * Checks a stream for missing files. Returns true if its folder has lost its newest files, or if the shared queue
      * has lost events of the stream. Blocks.
      */
-    public boolean look(StreamRecord record) {
+    public boolean checkFiles(StreamRecord record) {
         StreamId stream = record.id();
-        boolean hasChanged = (folders.has(stream) || queue.catalog().hasFolder(stream)) && folders.look(record);
+        boolean hasChanged = (folders.has(stream) || queue.catalog().hasFolder(stream)) && folders.checkFiles(record);
         if (hasChanged) {
-            queue.changes().doubtFolder(stream);
+            queue.changes().requireFolderCheck(stream);
         }
         return hasChanged || (queue.catalog().has(stream) && queue.catalog().hasLost(stream));
     }
@@ -191,12 +191,12 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
      * the shared queue can't store its own.
      */
     @Override
-    public Future<Void> bury(StreamRecord record) {
+    public Future<Void> markDeleted(StreamRecord record) {
         StreamId id = record.id();
         return change(
                 id,
                 () -> queue.changes().bury(id),
-                () -> folders.bury(record)
+                () -> folders.markDeleted(record)
                         .compose(buried ->
                                 written(id, queue.changes().buryWithFolder(id)).otherwiseEmpty()));
     }
@@ -237,24 +237,28 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
     }
 
     @Override
-    public Future<@Nullable KeyNote> note(LiveStream stream) {
-        String note = queue.catalog().note(stream.id());
+    public Future<@Nullable AdoptedKeyState> keyState(LiveStream stream) {
+        String note = queue.catalog().keyState(stream.id());
         return queue.catalog().has(stream.id())
-                ? Future.<@Nullable KeyNote>succeededFuture(note.isEmpty() ? null : KeyNoteFile.parse(note))
-                : folders.note(stream);
+                ? Future.<@Nullable AdoptedKeyState>succeededFuture(note.isEmpty() ? null : KeyStateFile.parse(note))
+                : folders.keyState(stream);
     }
 
     @Override
-    public Future<Void> note(LiveStream stream, KeyNote note) {
+    public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
         return change(
                 stream.id(),
-                () -> queue.changes().note(stream.id(), KeyNoteFile.text(note)),
-                () -> folders.note(stream, note));
+                () -> queue.changes().storeKeyState(stream.id(), KeyStateFile.text(note)),
+                () -> folders.keyState(stream, note));
     }
 
     /** Prepares a stream for a time without use; see {@link QueueChanges#rest}. Completes when its fold has nothing under way. */
-    public Future<Void> rest(StreamId stream, Position lostThrough) {
-        return onLane(stream, () -> true, () -> queue.changes().rest(stream, lostThrough), Future::succeededFuture)
+    public Future<Void> prepareIdle(StreamId stream, Position lostThrough) {
+        return onLane(
+                        stream,
+                        () -> true,
+                        () -> queue.changes().prepareIdle(stream, lostThrough),
+                        Future::succeededFuture)
                 .compose(noted -> fold.of(stream).quiet(stream));
     }
 
@@ -263,7 +267,7 @@ public final class StreamStore implements RecordStore, KeyNote.Store {
         StreamId id = stream.id();
         fold.of(id).forgetIdle(stream, () -> {
             if (queue.catalog().has(id)) {
-                queue.changes().rested(id);
+                queue.changes().becameIdle(id);
                 folders.forget(id);
             }
         });

@@ -12,7 +12,7 @@
  * archive <i>accounts for</i> an ordinal if it has the event, or a record that the ordinal is void or lost.
  *
  * <p><b>Reading order.</b> Begin with {@code FoldCycle}, the steps of one fold, and {@code StreamFold}, their state.
- * {@code SliceCheck} finds missing events, and {@code TrimWindow} finds the position of a trim. {@code FoldVerticle}
+ * {@code SliceCheck} finds missing events, and {@code TrimPlanner} finds the position of a trim. {@code FoldVerticle}
  * and {@code FoldQueue} schedule the cycles. {@code StreamStore} creates, changes and deletes streams. The other
  * classes serve restarts and repairs.
  *

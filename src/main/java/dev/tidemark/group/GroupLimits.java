@@ -15,23 +15,23 @@ public final class GroupLimits {
     public static final int CONSUMERS_MAX = 10_000;
 
     /** Most pending and dead events of a group. */
-    public static final int KEPT_MAX = 100_000;
+    public static final int TRACKED_MAX = 100_000;
 
     /**
      * Most pending and dead events of all groups of a process. Each takes about 250 bytes, and together they may take
      * an eighth of the heap.
      */
-    public static final long PROCESS_KEPT_MAX =
+    public static final long PROCESS_TRACKED_MAX =
             Math.min(1_000_000, Runtime.getRuntime().maxMemory() / 2_000);
 
-    public static final int KEPT_BYTES = 250;
+    public static final int TRACKED_BYTES = 250;
     /**
-     * The last part of {@link #PROCESS_KEPT_MAX}. A group may use it only while it has fewer than {@link
-     * #KEPT_IN_RESERVE} events, so a few large groups can't stop all others.
+     * The last part of {@link #PROCESS_TRACKED_MAX}. A group may use it only while it has fewer than {@link
+     * #TRACKED_IN_RESERVE} events, so a few large groups can't stop all others.
      */
-    public static final long PROCESS_KEPT_RESERVE = PROCESS_KEPT_MAX / 16;
+    public static final long PROCESS_TRACKED_RESERVE = PROCESS_TRACKED_MAX / 16;
 
-    public static final int KEPT_IN_RESERVE = 100;
+    public static final int TRACKED_IN_RESERVE = 100;
     /** Most events or ids of one call. */
     public static final int EVENTS_MAX = 10_000;
 

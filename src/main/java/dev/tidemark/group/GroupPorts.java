@@ -11,14 +11,14 @@ import dev.tidemark.runtime.MemoryUse;
  * @param loop the event loop that owns the groups' state
  * @param memory the budget of the whole process
  */
-public record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Notices notices) {
+public record GroupPorts(EventLoop loop, Clock clock, ClientMemory memory, Warnings warnings) {
 
     /**
      * Number of pending and dead events in the loaded groups of the process, derived from their heap. An event with a
      * key or a failure text counts as more than one.
      */
-    public long kept() {
-        return memory.bytes(MemoryUse.PENDING) / GroupLimits.KEPT_BYTES;
+    public long trackedEvents() {
+        return memory.bytes(MemoryUse.PENDING) / GroupLimits.TRACKED_BYTES;
     }
 
     /** Monotonic milliseconds. */

@@ -43,7 +43,7 @@ public record GroupSettings(
 
     /** The settings with which a group behaves as in Redis. */
     public static final Map<String, @Nullable Object> OF_REDIS =
-            Map.of("ack_wait", "none", "max_deliveries", "none", "max_pending", GroupLimits.KEPT_MAX);
+            Map.of("ack_wait", "none", "max_deliveries", "none", "max_pending", GroupLimits.TRACKED_MAX);
 
     private static final String NONE = "none";
     private static final long DELIVERIES_MAX = 1_000_000;
@@ -116,12 +116,14 @@ public record GroupSettings(
                 NONE.equals(all.get("max_deliveries"))
                         ? Units.NONE
                         : count(all, "max_deliveries", DELIVERIES_MAX, ", or none"),
-                (int) count(all, "max_pending", GroupLimits.KEPT_MAX, ""),
+                (int) count(all, "max_pending", GroupLimits.TRACKED_MAX, ""),
                 isSecond(all, "ordered", "false", "true"),
                 filter(all.get("filter")),
                 isSecond(all, "on_gap", "continue", "stop"),
                 orderKey(all.get(KeyPath.SETTING)),
-                all.get("max_waiting") == null ? 0 : (int) count(all, "max_waiting", GroupLimits.KEPT_MAX, ", or null"),
+                all.get("max_waiting") == null
+                        ? 0
+                        : (int) count(all, "max_waiting", GroupLimits.TRACKED_MAX, ", or null"),
                 all.get("delay") == null ? 0 : durationMs(all, "delay", GroupLimits.GROUP_DELAY_MS_MAX, ", or null"),
                 dueAt(all.get("due_at")),
                 isSecond(all, "paused", "false", "true"));

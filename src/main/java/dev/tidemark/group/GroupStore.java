@@ -15,14 +15,14 @@ public interface GroupStore {
         return Future.succeededFuture();
     }
 
-    /** See {@link dev.tidemark.stream.Streams#doubtOfOwner}. */
+    /** See {@link dev.tidemark.stream.Streams#ownershipRefusal}. */
     default @Nullable Problem doubtOfOwner() {
         return null;
     }
 
     /** Returns the stream, or null if it doesn't exist. */
     @Nullable
-    Source source(StreamName stream);
+    GroupStream source(StreamName stream);
 
     /** Returns the stream's journal, or null if the stream has never had a group. */
     @Nullable

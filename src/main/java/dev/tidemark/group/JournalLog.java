@@ -20,7 +20,7 @@ public interface JournalLog {
      * Marks the journal with a {@link dev.tidemark.event.StoredFormat}, before its first record in that format. Older
      * servers then refuse the data, also in backups.
      */
-    Future<Void> mark(int format);
+    Future<Void> markFormat(int format);
 
     /** Appends all records or none, if the journal still ends at {@code end}. Returns their ids. */
     Future<List<Position>> append(List<byte[]> records, Position end);
@@ -29,13 +29,13 @@ public interface JournalLog {
     Future<Void> archive(Position through);
 
     /** The position up to which both archive and tier have the records. */
-    Position kept();
+    Position durableThrough();
 
     /**
      * Declares that the newest snapshot begins at {@code first}, and so must stay readable. Returns false if the next
      * owner may be unable to read it; the caller then writes a new snapshot.
      */
-    default Future<Boolean> hold(Position first) {
+    default Future<Boolean> pinSnapshot(Position first) {
         return Future.succeededFuture(true);
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param through inclusive
  * @param consumer null for all
  * @param idleMsMin leaves out events that were delivered more recently
- * @param limit at most {@link GroupLimits#KEPT_MAX}
+ * @param limit at most {@link GroupLimits#TRACKED_MAX}
  * @param withWaiting false leaves out the events in {@link State#WAITING} and {@link State#SCHEDULED}
  * @param withKeys true to read the events' keys, in a group with {@code order_key}
  */
@@ -41,6 +41,6 @@ public record PendingQuery(
     }
 
     public PendingQuery {
-        GroupLimits.checkRange("limit", limit, 0, GroupLimits.KEPT_MAX, "");
+        GroupLimits.checkRange("limit", limit, 0, GroupLimits.TRACKED_MAX, "");
     }
 }

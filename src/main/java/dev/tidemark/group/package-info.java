@@ -15,8 +15,8 @@
  * <p><b>Reading order.</b> Begin with {@code Groups}, the interface, and with {@code State} and {@code GroupSettings}.
  * {@code delivery.Group} is the state of a group, and {@code journal.Change} a change to it. {@code delivery.Ledger}
  * applies each change, and {@code journal.Journal} stores it. {@code delivery.ShardGroups} and {@code
- * delivery.StreamGroups} route the calls. Then read {@code delivery.Takes} with its parts {@code Offer}, {@code Feed}
- * and {@code Handout}, and {@code delivery.Verbs}. Keys and due times come last: {@code KeyQueues}, {@code KeySearch}
+ * delivery.StreamGroups} route the calls. Then read {@code delivery.Takes} with its parts {@code Offer}, {@code ReadAhead}
+ * and {@code TakeResponseBuilder}, and {@code delivery.Verbs}. Keys and due times come last: {@code KeyQueues}, {@code KeySearch}
  * and {@code DueSearch}.
  *
  * <p><b>Invariants.</b> No response is sent before the state that it shows is stored, so a kill undoes no confirmed

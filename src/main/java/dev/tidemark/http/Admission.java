@@ -7,7 +7,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.RequestHeader;
-import dev.tidemark.http.exchange.ShownToken;
+import dev.tidemark.http.exchange.RequestToken;
 import io.netty.util.NetUtil;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
@@ -41,7 +41,7 @@ final class Admission {
     private static final String PREFLIGHT_METHODS = "GET, HEAD, PUT, POST, DELETE";
     private static final String PREFLIGHT_HEADERS = "Content-Type, Content-Encoding, Accept, Authorization, Event-Time,"
             + " If-Match, If-None-Match, Idempotency-Key, Producer-Id, Producer-Epoch, Producer-Seq, Last-Event-ID, "
-            + MeantStream.HEADER;
+            + StreamNameCheck.HEADER;
     /** Matches any header name. An allowed page may send any header, because tracing headers and CloudEvent attributes have arbitrary names. */
     private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
 
@@ -96,7 +96,7 @@ final class Admission {
         checkHosts(exchange, host);
         checkOrigin(exchange, host);
         checkUse(exchange);
-        MeantStream.check(exchange);
+        StreamNameCheck.check(exchange);
         String expected = exchange.request.getHeader(HttpHeaders.EXPECT);
         if (exchange.body.expectsContinue() && !"100-continue".equalsIgnoreCase(expected)) {
             exchange.refuse(ProblemJson.of(HttpProblem.EXPECTATION_FAILED, "allowed is Expect: 100-continue"));
@@ -168,7 +168,8 @@ final class Admission {
                 allowForeign(exchange, origin, normal);
             }
         } else if (isImageOfAllowedPage(exchange)) {
-            // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Set it here, because the route depends on it, also on another node.
+            // Browsers send Sec-Fetch-Dest only over HTTPS and to localhost. Set it here, because the route depends on
+            // it, also on another node.
             exchange.request.headers().set(FETCH_DESTINATION, "image");
             dropPassword(exchange);
         } else if (site != null && !site.equals("same-origin") && !site.equals("none") && !opensAPage(exchange)) {
@@ -188,7 +189,7 @@ final class Admission {
     /** Keeps a page of another origin from using a password that the browser remembers and adds by itself. */
     private static void dropPassword(Exchange exchange) {
         String authorization = exchange.onlyHeader("Authorization");
-        if (authorization != null && ShownToken.isBasic(authorization)) {
+        if (authorization != null && RequestToken.isBasic(authorization)) {
             exchange.request.headers().remove(HttpHeaders.AUTHORIZATION);
         }
     }
@@ -225,7 +226,8 @@ final class Admission {
         headers.set(HttpHeaders.VARY, "Origin");
         if ((exchange.target.isBelowStream("/events") || exchange.target.path().equals(ManyRoute.PATH))
                 && !exchange.onlyReads()) {
-            // A beacon always asks to send credentials. Allowing that is safe, because none of them is accepted as a token.
+            // A beacon always asks to send credentials. Allowing that is safe, because none of them is accepted as a
+            // token.
             headers.set("access-control-allow-credentials", "true");
         }
         dropPassword(exchange);

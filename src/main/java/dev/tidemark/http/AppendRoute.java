@@ -8,7 +8,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.ingest.AppendRequest;
@@ -28,13 +28,13 @@ final class AppendRoute {
 
     private final Backend backend;
     private final Limits limits;
-    private final HttpFigures figures;
+    private final HttpMetrics metrics;
     private final Clock clock;
 
-    AppendRoute(Backend backend, Limits limits, HttpFigures figures, Clock clock) {
+    AppendRoute(Backend backend, Limits limits, HttpMetrics metrics, Clock clock) {
         this.backend = backend;
         this.limits = limits;
-        this.figures = figures;
+        this.metrics = metrics;
         this.clock = clock;
     }
 
@@ -94,15 +94,15 @@ final class AppendRoute {
         exchange.onResult(begun, result -> {
             exchange.body.release();
             if (result.succeeded()) {
-                exchange.guard(() -> answer(exchange, result.result(), ids, beganNs));
+                exchange.guard(() -> respond(exchange, result.result(), ids, beganNs));
             } else {
                 exchange.refuse(result.cause());
             }
         });
     }
 
-    private void answer(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
-        (stored.ack().equals("live") ? figures.liveAcks : figures.archivedAcks).add(clock.monotonicNs() - beganNs);
+    private void respond(Exchange exchange, AppendResult stored, boolean ids, long beganNs) {
+        (stored.ack().equals("live") ? metrics.liveAcks : metrics.archivedAcks).add(clock.monotonicNs() - beganNs);
         if (exchange.request.headers().contains(RequestHeader.PRODUCER_ID)) {
             ManyRoute.announceParts(exchange, backend);
         }

@@ -51,7 +51,7 @@ final class BackupRoutes {
     void record(Exchange exchange, StreamName name, Backend part) {
         exchange.on(
                 part.reads().copy(name, Position.ZERO).compose(StreamCopy::record),
-                record -> exchange.answer(200, ContentType.JSON, Buffer.buffer(record)));
+                record -> exchange.respondWith(200, ContentType.JSON, Buffer.buffer(record)));
     }
 
     void segment(Exchange exchange, StreamName stream) {
@@ -62,7 +62,7 @@ final class BackupRoutes {
         String after = parameters.text("after");
         Position from = after == null ? Position.ZERO : position(after);
         exchange.on(
-                MemberRoutes.answering(backend, stream, parameters)
+                MemberRoutes.backendFor(backend, stream, parameters)
                         .reads()
                         .copy(name, from)
                         .map(copy -> copy.inFormat(format)),

@@ -30,10 +30,10 @@ final class CountsRoute {
                         exchange.pieceBytes(),
                         1,
                         () -> TimeCount.of(
-                                MemberRoutes.answering(backend, name, parameters)
+                                MemberRoutes.backendFor(backend, name, parameters)
                                         .reads(),
                                 name,
-                                Searcher.whileUnanswered(exchange),
+                                Searcher.untilResponseEnds(exchange),
                                 fromMs,
                                 toMs,
                                 most)),

@@ -75,15 +75,15 @@ final class HealthRoutes {
         if (accepted != null && accepted.contains("text/html")) {
             files.send(exchange);
         } else {
-            exchange.answer(200, "text/plain; charset=utf-8", Buffer.buffer(HOME_TEXT));
+            exchange.respondWith(200, "text/plain; charset=utf-8", Buffer.buffer(HOME_TEXT));
         }
     }
 
     void metrics(Exchange exchange) {
-        exchange.caller().must(Right.METRICS);
+        exchange.caller().require(Right.METRICS);
         exchange.on(
                 vertx.executeBlocking(this::scrape, false),
-                metrics -> exchange.answer(200, PROMETHEUS, Buffer.buffer(metrics)));
+                metrics -> exchange.respondWith(200, PROMETHEUS, Buffer.buffer(metrics)));
     }
 
     private String scrape() {

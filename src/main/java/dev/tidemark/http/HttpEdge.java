@@ -7,22 +7,22 @@ import dev.tidemark.edge.Connections;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.http.durable.LiveReads;
-import dev.tidemark.http.exchange.AnswerBuffer;
 import dev.tidemark.http.exchange.ClientConnection;
 import dev.tidemark.http.exchange.Compressor;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.RequestDecoder;
 import dev.tidemark.http.exchange.RequestTarget;
+import dev.tidemark.http.exchange.ResponseBuffer;
 import dev.tidemark.http.follow.ConsumerRoutes;
-import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.http.follow.FollowMetrics;
 import dev.tidemark.http.follow.FollowRoutes;
-import dev.tidemark.http.forward.Front;
+import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.ingest.BodyMemory;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.search.SearchFigures;
+import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpRequestDecoder;
@@ -63,10 +63,10 @@ public final class HttpEdge extends VerticleBase {
     public final Connections connections;
     public final AccessControl access;
     public final ClientLimits limits;
-    public final HttpFigures figures = new HttpFigures();
-    public final SearchFigures searchFigures = new SearchFigures();
+    public final HttpMetrics metrics = new HttpMetrics();
+    public final SearchMetrics searchMetrics = new SearchMetrics();
     public final Compressor compressor = new Compressor();
-    public final AnswerBuffer answers = new AnswerBuffer();
+    public final ResponseBuffer responseBuffer = new ResponseBuffer();
 
     private final BodyMemory bodies;
     private final Admission admission;
@@ -75,11 +75,11 @@ public final class HttpEdge extends VerticleBase {
     private final LiveReads liveReads;
     private final Routes routes;
     private final @Nullable SpreadMap spreads;
-    private final Front.@Nullable Options cluster;
+    private final RequestForwarder.@Nullable Options cluster;
     private final IdentityHashMap<HttpConnection, ClientConnection> peers = new IdentityHashMap<>();
 
     private volatile @Nullable HttpServer server;
-    private @Nullable Front front;
+    private @Nullable RequestForwarder front;
     private boolean stopping;
     private Runnable cancelTick = () -> {};
     /** Number of ticks since the last request. */
@@ -94,7 +94,7 @@ public final class HttpEdge extends VerticleBase {
     public HttpEdge(
             Vertx vertx,
             Backend backend,
-            Front.@Nullable Options cluster,
+            RequestForwarder.@Nullable Options cluster,
             HttpOptions options,
             BodyMemory bodies,
             Connections connections,
@@ -112,9 +112,9 @@ public final class HttpEdge extends VerticleBase {
         admission = new Admission(options);
         follow = new FollowRoutes(backend, limits, options, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
-        liveReads = new LiveReads(limits, follow.figures, options.timeouts(), clock);
-        DurableRoutes durable = new DurableRoutes(backend, liveReads, options, figures);
-        routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), figures, clock);
+        liveReads = new LiveReads(limits, follow.metrics, options.timeouts(), clock);
+        DurableRoutes durable = new DurableRoutes(backend, liveReads, options, metrics);
+        routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), metrics, clock);
     }
 
     public BodyMemory bodies() {
@@ -122,8 +122,8 @@ public final class HttpEdge extends VerticleBase {
     }
 
     /** The metrics of this edge's followers. Any thread. */
-    public FollowFigures followFigures() {
-        return follow.figures;
+    public FollowMetrics followMetrics() {
+        return follow.metrics;
     }
 
     /** The port that this edge listens on, once started. */
@@ -133,7 +133,7 @@ public final class HttpEdge extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        front = cluster == null ? null : new Front(vertx, cluster, options, spreads, routes::handle, clock);
+        front = cluster == null ? null : new RequestForwarder(vertx, cluster, options, spreads, routes::handle, clock);
         HttpServer starting = vertx.createHttpServer(serverOptions());
         server = starting;
         starting.connectionHandler(this::connected);
@@ -241,7 +241,7 @@ public final class HttpEdge extends VerticleBase {
     }
 
     private void tickIn(long ms) {
-        cancelTick = Beats.next(context, ms, this::tick);
+        cancelTick = AlignedTimers.next(context, ms, this::tick);
     }
 
     /** Returns to the usual interval of ticks after a quiet time. */
@@ -262,7 +262,7 @@ public final class HttpEdge extends VerticleBase {
         }
         exchange.guard(() -> {
             exchange.target = RequestTarget.parse(request.uri());
-            if (stopping && front == null && !Routes.answersWhileStopping(exchange)) {
+            if (stopping && front == null && !Routes.isServedWhileStopping(exchange)) {
                 exchange.refuseAndClose(ProblemJson.of(
                         Problem.unavailable(Problem.Stored.NO, "the server is stopping; nothing was stored")));
             } else if (admission.admits(exchange) && !isForwarded(exchange)) {
@@ -272,7 +272,7 @@ public final class HttpEdge extends VerticleBase {
     }
 
     /**
-     * Offers a request to the cluster's {@link Front}, and returns true if that handles it. A stopping node still forwards, but closes each connection after
+     * Offers a request to the cluster's {@link RequestForwarder}, and returns true if that handles it. A stopping node still forwards, but closes each connection after
      * its response. So clients move to another node without an error.
      */
     private boolean isForwarded(Exchange exchange) {

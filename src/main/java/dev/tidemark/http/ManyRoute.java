@@ -6,7 +6,7 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.http.json.JsonOut;
@@ -33,19 +33,19 @@ final class ManyRoute {
     /** Usual size of a part in the response. */
     private static final int PART_BYTES = 180;
     /** Time for which parts of a shared request may make no progress on a cluster's node, before the response is sent with the other parts' outcomes. */
-    private static final long NODE_STILL_MS = 500;
-    /** Like {@link #NODE_STILL_MS}, for a single server. That has no unreachable shard, so it is probably just busy, and retries would add to its load. */
-    private static final long SERVER_STILL_MS = 3_000;
+    private static final long NODE_STALL_MS = 500;
+    /** Like {@link #NODE_STALL_MS}, for a single server. That has no unreachable shard, so it is probably just busy, and retries would add to its load. */
+    private static final long SERVER_STALL_MS = 3_000;
 
     private final Backend backend;
     private final Limits limits;
-    private final HttpFigures figures;
+    private final HttpMetrics metrics;
     private final Clock clock;
 
-    ManyRoute(Backend backend, Limits limits, HttpFigures figures, Clock clock) {
+    ManyRoute(Backend backend, Limits limits, HttpMetrics metrics, Clock clock) {
         this.backend = backend;
         this.limits = limits;
-        this.figures = figures;
+        this.metrics = metrics;
         this.clock = clock;
     }
 
@@ -82,14 +82,14 @@ final class ManyRoute {
                                 producer,
                                 exchange.peer.identity(),
                                 life.lifetimes(),
-                                name -> caller.must(Right.WRITE, name),
-                                exchange::answered)));
+                                name -> caller.require(Right.WRITE, name),
+                                exchange::hasEnded)));
     }
 
     /** Checks that the caller may write to some stream, so that only writers get memory for a body. */
     private static Caller writer(Exchange exchange) {
         Caller caller = exchange.caller();
-        caller.mustBeKnown();
+        caller.requireKnown();
         if (!caller.isWriter()) {
             throw new Problem(Problem.Kind.FORBIDDEN, "this token has no right to write to any stream");
         }
@@ -103,17 +103,17 @@ final class ManyRoute {
             EventLoop loop = VertxLoops.of(Objects.requireNonNull(Vertx.currentContext()));
             exchange.on(
                     backend.many()
-                            .appendShared(request, loop, backend.spreading() == null ? SERVER_STILL_MS : NODE_STILL_MS),
+                            .appendShared(request, loop, backend.spreading() == null ? SERVER_STALL_MS : NODE_STALL_MS),
                     outcomes -> {
                         announceParts(exchange, backend);
-                        answer(exchange, outcomes, ids, true, beganNs);
+                        respond(exchange, outcomes, ids, true, beganNs);
                     });
             return;
         }
         exchange.onResult(backend.many().append(request), ended -> {
             exchange.body.release();
             if (ended.succeeded()) {
-                exchange.guard(() -> answer(exchange, ended.result(), ids, false, beganNs));
+                exchange.guard(() -> respond(exchange, ended.result(), ids, false, beganNs));
             } else {
                 exchange.refuse(ended.cause());
             }
@@ -128,7 +128,7 @@ final class ManyRoute {
         }
     }
 
-    private void answer(Exchange exchange, List<PartOutcome> outcomes, boolean ids, boolean shared, long beganNs) {
+    private void respond(Exchange exchange, List<PartOutcome> outcomes, boolean ids, boolean shared, long beganNs) {
         List<PartOutcome.Failed> failed = new ArrayList<>();
         boolean allDuplicates = true;
         for (PartOutcome outcome : outcomes) {
@@ -140,8 +140,8 @@ final class ManyRoute {
         }
         JsonOut json = new JsonOut(PART_BYTES * outcomes.size());
         if (failed.isEmpty() || shared) {
-            failed.forEach(part -> exchange.noteFailure(part.problem()));
-            figures.liveAcks.add(clock.monotonicNs() - beganNs);
+            failed.forEach(part -> exchange.logFailure(part.problem()));
+            metrics.liveAcks.add(clock.monotonicNs() - beganNs);
             exchange.json(
                     !failed.isEmpty() ? 207 : allDuplicates ? 200 : 201,
                     streams(outcomes, ids, json.ascii("{\"streams\":")).ascii("}"));

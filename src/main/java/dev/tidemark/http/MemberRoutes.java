@@ -83,7 +83,7 @@ public final class MemberRoutes {
     }
 
     /** Returns the backend that serves a request: that of one member if the request names one. */
-    public static Backend answering(Backend all, StreamName name, Parameters parameters) {
+    public static Backend backendFor(Backend all, StreamName name, Parameters parameters) {
         return parameters.text(MEMBER) == null
                 ? all
                 : all.of(name, (int) parameters.number(MEMBER, 0, 0, Setting.STRIPES_MAX - 1));
@@ -92,7 +92,7 @@ public final class MemberRoutes {
     private Backend.Spreading spreading(StreamName name) {
         Backend.Spreading spreading = backend.spreading();
         if (spreading == null) {
-            throw Spread.isNot(name);
+            throw Spread.notSpreadProblem(name);
         }
         return spreading;
     }
@@ -150,7 +150,7 @@ public final class MemberRoutes {
                 answers -> exchange.json(200, keys(answers)));
     }
 
-    private JsonOut keys(DirectTail.Answers answers) {
+    private JsonOut keys(DirectTail.MemberResponses answers) {
         Spread spread = answers.spread();
         Generation generation = spread.generation();
         JsonOut json = head(spread).ascii(",\"members\":[");
@@ -191,7 +191,7 @@ public final class MemberRoutes {
         exchange.on(new DirectTail(spreading(name).map()).events(name, runs, limits.pageBytesMax()), found -> {
             List<Slice> events = found.events();
             long bytes = EventWriter.arrayBytes(events);
-            exchange.keeps(Pinned.bytes(events));
+            exchange.countRetained(Pinned.bytes(events));
             exchange.inTurn(bytes, () -> {
                 JsonOut json = new JsonOut((int) bytes + 512)
                         .ascii("{\"stream\":")

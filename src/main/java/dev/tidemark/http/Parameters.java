@@ -181,7 +181,7 @@ public final class Parameters {
     String doubtedTime(String... names) {
         for (String name : names) {
             String value = text(name);
-            String doubt = value == null ? null : TimeText.doubt(value);
+            String doubt = value == null ? null : TimeText.warning(value);
             if (doubt != null) {
                 return "Parameter '" + name + "': " + doubt;
             }

@@ -17,7 +17,7 @@ import dev.tidemark.http.exchange.Searcher;
 import dev.tidemark.http.follow.FollowRoutes;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.http.json.ReadAnswer;
+import dev.tidemark.http.json.RangeResponse;
 import dev.tidemark.http.json.SearchJson;
 import dev.tidemark.http.json.TailPieces;
 import dev.tidemark.read.ReadRequest;
@@ -73,7 +73,7 @@ final class ReadRoutes {
         if (isPhase(exchange, name, parameters, n)) {
             return;
         }
-        Reads reads = MemberRoutes.answering(backend, name, parameters).reads();
+        Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
         if (filter == null) {
             exchange.on(
                     reads.tail(name, n, view, limits.pageBytesMax()),
@@ -95,7 +95,7 @@ final class ReadRoutes {
             boolean lines,
             boolean control) {
         long bytes = EventWriter.arrayBytes(tail.events());
-        exchange.keeps(Exchange.isSmall(bytes) ? 0 : Pinned.bytes(tail.events()));
+        exchange.countRetained(Exchange.isSmall(bytes) ? 0 : Pinned.bytes(tail.events()));
         Seam known = tail.seam();
         if (lines && known == null && control && tail.events().isEmpty()) {
             // Only the seam shows if the stream is finished.
@@ -178,7 +178,7 @@ final class ReadRoutes {
             boolean control) {
         JsonOut end = new JsonOut(control ? 128 : 0);
         if (control) {
-            ReadAnswer.endFields(tail.cursor(), tail.complete(), end);
+            RangeResponse.endFields(tail.cursor(), tail.complete(), end);
             if (found != null) {
                 SearchJson.tail(found, end);
             }
@@ -213,9 +213,9 @@ final class ReadRoutes {
                 parameters.choice("order", "asc", "asc", "desc").equals("desc"),
                 parameters.view(),
                 parameters.choice("on_gap", "fail", "fail", "continue").equals("continue"));
-        new ReadAnswer(
+        new RangeResponse(
                         exchange,
-                        MemberRoutes.answering(backend, name, parameters).reads(),
+                        MemberRoutes.backendFor(backend, name, parameters).reads(),
                         name,
                         request,
                         form,
@@ -230,7 +230,7 @@ final class ReadRoutes {
         String id = exchange.target.last("id");
         String field = Parameters.of(exchange.target.query(), List.of("field")).text("field");
         exchange.on(exchange.page(0, 1, () -> backend.reads().event(name, id)), event -> {
-            exchange.keeps(event.payload().length);
+            exchange.countRetained(event.payload().length);
             exchange.inTurn(event.payload().length, () -> event(exchange, id, event, field));
         });
     }
@@ -251,7 +251,7 @@ final class ReadRoutes {
         }
         // A stored payload must never act as one of our pages, so this policy lets browsers run nothing in it.
         headers.set("content-security-policy", "default-src 'none'; sandbox");
-        exchange.answer(200, type, BufferInternal.buffer(Unpooled.wrappedBuffer(body)));
+        exchange.respondWith(200, type, BufferInternal.buffer(Unpooled.wrappedBuffer(body)));
     }
 
     /** Returns the exact bytes of one field of an adopted stream's entry. */

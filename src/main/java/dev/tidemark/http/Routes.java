@@ -11,7 +11,7 @@ import dev.tidemark.group.Settle.Verb;
 import dev.tidemark.http.durable.DurableRoutes;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.follow.ConsumerRoutes;
 import dev.tidemark.http.follow.FollowRoutes;
 import dev.tidemark.http.forward.AdminRoutes;
@@ -60,7 +60,7 @@ final class Routes {
             ConsumerRoutes consumers,
             DurableRoutes durable,
             Limits limits,
-            HttpFigures figures,
+            HttpMetrics figures,
             Clock clock) {
         this.backend = backend;
         this.durable = durable;
@@ -185,7 +185,7 @@ final class Routes {
         BiConsumer<Exchange, StreamName> ofPart = (exchange, stream) -> handler.handle(
                 exchange,
                 stream,
-                MemberRoutes.answering(
+                MemberRoutes.backendFor(
                         backend, stream, Parameters.of(exchange.target.query(), List.of(MemberRoutes.MEMBER))));
         ofStream(name, needed, below, ofPart, methods);
     }
@@ -199,7 +199,7 @@ final class Routes {
             handler.handle(
                     exchange,
                     BackupRoutes.meant(stream, parameters),
-                    MemberRoutes.answering(backend, stream, parameters));
+                    MemberRoutes.backendFor(backend, stream, parameters));
         };
         ofStream(name, Right.ADMIN, below, ofPart, methods);
     }
@@ -258,7 +258,7 @@ final class Routes {
      * True if the routes handle this request during a shutdown, because it touches no stream. Health checks and metrics still work, and followers are asked to
      * reconnect.
      */
-    static boolean answersWhileStopping(Exchange exchange) {
+    static boolean isServedWhileStopping(Exchange exchange) {
         String path = exchange.target.path();
         Accept form = Accept.of(exchange.request.getHeader("accept"));
         return exchange.request.method().equals(HttpMethod.GET)

@@ -56,7 +56,7 @@ final class StreamRoutes {
     void list(Exchange exchange) {
         ListQuery query = ListQuery.of(exchange.target.query());
         Caller caller = exchange.caller();
-        caller.mustBeKnown();
+        caller.requireKnown();
         ListPage page = ListPage.find(ingest, caller.readable(), query);
         List<Future<Seam>> seams = page.streams().stream()
                 .map(stream -> reads.seam(stream.id().name()))
@@ -129,20 +129,20 @@ final class StreamRoutes {
     // ---- one stream
 
     void show(Exchange exchange, StreamName name) {
-        exchange.on(ingest.look(name), stream -> answer(exchange, 200, stream));
+        exchange.on(ingest.describe(name), stream -> respond(exchange, 200, stream));
     }
 
-    private void answer(Exchange exchange, int status, StreamInfo stream) {
+    private void respond(Exchange exchange, int status, StreamInfo stream) {
         Future<Collected> asked =
                 stream.settings().isCollection() ? reads.collected(stream.id().name(), 0) : null;
         if (asked == null) {
-            answer(exchange, status, stream, null);
+            respond(exchange, status, stream, null);
         } else {
-            exchange.on(asked, progress -> answer(exchange, status, stream, progress));
+            exchange.on(asked, progress -> respond(exchange, status, stream, progress));
         }
     }
 
-    private void answer(Exchange exchange, int status, StreamInfo stream, @Nullable Collected progress) {
+    private void respond(Exchange exchange, int status, StreamInfo stream, @Nullable Collected progress) {
         exchange.on(reads.seam(stream.id().name()), seam -> {
             JsonOut json = new JsonOut(1_536);
             identity(stream, json.ascii("{"));
@@ -194,10 +194,11 @@ final class StreamRoutes {
             exchange.body.release();
             Map<String, @Nullable Object> settings = settings(body);
             if (ADOPTION.stream().anyMatch(settings::containsKey) || settings.get(Setting.COLLECT.key()) != null) {
-                // Whatever this stream's name is, an adoption can read any key of another Redis, and a collection can read other streams.
-                exchange.caller().must(Right.ADMIN);
+                // Whatever this stream's name is, an adoption can read any key of another Redis, and a collection can
+                // read other streams.
+                exchange.caller().require(Right.ADMIN);
             }
-            exchange.on(ingest.put(name, settings), put -> answer(exchange, put.created() ? 201 : 200, put.stream()));
+            exchange.on(ingest.put(name, settings), put -> respond(exchange, put.created() ? 201 : 200, put.stream()));
         });
     }
 

@@ -4,7 +4,7 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -79,11 +79,11 @@ public final class StreamsBody {
     }
 
     public static void checkCount(int streams) {
-        if (streams > ManyReads.STREAMS_MAX) {
+        if (streams > ManyStreamPorts.STREAMS_MAX) {
             throw Problem.tooLarge(
                     "streams",
-                    ManyReads.STREAMS_MAX,
-                    "the request names " + streams + " streams; allowed are " + ManyReads.STREAMS_MAX);
+                    ManyStreamPorts.STREAMS_MAX,
+                    "the request names " + streams + " streams; allowed are " + ManyStreamPorts.STREAMS_MAX);
         }
     }
 }

@@ -9,7 +9,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.EventWriter;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.ManyTails;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.TailEntry;
@@ -51,7 +51,7 @@ final class TailsRoute {
         this.backend = backend;
         bytesMax = limits.pageBytesMax();
         caller = exchange.caller();
-        caller.mustBeKnown();
+        caller.requireKnown();
         exchange.checkTraffic();
         exchange.compressible = true;
         Parameters parameters = Parameters.of(exchange.target.query(), exchange.onlyReads() ? OF_PREFIX : OF_NAMES);
@@ -59,7 +59,7 @@ final class TailsRoute {
         n = (int) parameters.number("n", Limits.TAIL_DEFAULT, 0, ManyTails.N_MAX);
         counts = exchange.onlyReads() && parameters.flag("count", false);
         view = parameters.view();
-        limit = (int) parameters.number("limit", ManyReads.STREAMS_MAX, 1, ManyReads.STREAMS_MAX);
+        limit = (int) parameters.number("limit", ManyStreamPorts.STREAMS_MAX, 1, ManyStreamPorts.STREAMS_MAX);
     }
 
     void handle() {
@@ -72,7 +72,7 @@ final class TailsRoute {
         }
     }
 
-    private ManyReads.Listed named(Map<String, @Nullable Object> body) {
+    private ManyStreamPorts.Listed named(Map<String, @Nullable Object> body) {
         if (!(Objects.requireNonNullElse(body.get("cursors"), Map.of()) instanceof Map<?, ?> places)) {
             throw Problem.badParameter("cursors", "'cursors' must be an object with a cursor for each stream's name");
         }
@@ -95,10 +95,10 @@ final class TailsRoute {
             cursors.put(name, cursor);
         });
         StreamsBody.checkCount(names.size());
-        return new ManyReads.Listed(List.copyOf(names.tailSet(range.after(), false)), List.of());
+        return new ManyStreamPorts.Listed(List.copyOf(names.tailSet(range.after(), false)), List.of());
     }
 
-    private void countAndRead(ManyReads.Listed listed) {
+    private void countAndRead(ManyStreamPorts.Listed listed) {
         if (!counts || !listed.missingShards().isEmpty()) {
             read(listed);
             return;
@@ -109,10 +109,10 @@ final class TailsRoute {
         });
     }
 
-    private void read(ManyReads.Listed listed) {
+    private void read(ManyStreamPorts.Listed listed) {
         List<StreamName> names =
                 listed.names().stream().limit(limit).map(StreamName::new).toList();
-        exchange.keeps(2 * exchange.request.bytesRead() + (long) Limits.STREAM_NAME_BYTES_MAX * names.size());
+        exchange.countRetained(2 * exchange.request.bytesRead() + (long) Limits.STREAM_NAME_BYTES_MAX * names.size());
         ManyTails tails = new ManyTails(
                 backend.reads(),
                 new ManyTails.Query(names, cursors, n, view, bytesMax, caller::mayRead),
@@ -121,7 +121,7 @@ final class TailsRoute {
         exchange.on(tails.read(), page -> respond(page, listed));
     }
 
-    private void respond(List<TailEntry> page, ManyReads.Listed listed) {
+    private void respond(List<TailEntry> page, ManyStreamPorts.Listed listed) {
         JsonOut json = new JsonOut(Math.toIntExact(
                 128 + page.stream().mapToLong(TailEntry::jsonBytes).sum()));
         int start = json.ascii("{\"streams\":[").length();

@@ -34,28 +34,28 @@ final class VerifyRoute {
 
     void handle(Exchange exchange, StreamName name, Backend part) {
         exchange.body.discard(() -> exchange.on(part.reads().verify(name), verification -> {
-            if (exchange.answered()) {
+            if (exchange.hasEnded()) {
                 verification.stop();
             } else {
                 exchange.onAbandoned(verification::stop);
-                new Answer(exchange, verification).pull();
+                new Response(exchange, verification).pull();
             }
         }));
     }
 
-    private final class Answer {
+    private final class Response {
         private final Exchange exchange;
         private final Verification verification;
         private long damages;
-        private long toldNs = clock.monotonicNs();
+        private long reportedNs = clock.monotonicNs();
 
-        Answer(Exchange exchange, Verification verification) {
+        Response(Exchange exchange, Verification verification) {
             this.exchange = exchange;
             this.verification = verification;
         }
 
         private void pull() {
-            if (!exchange.answered()) {
+            if (!exchange.hasEnded()) {
                 exchange.on(verification.next(), this::take);
             }
         }
@@ -69,7 +69,7 @@ final class VerifyRoute {
             if (step.end()) {
                 out.ascii("{\"type\":\"end\",\"good\":").bool(damages == 0);
                 out.ascii(",\"findings\":").number(damages).ascii(",");
-                figures(step, out)
+                progress(step, out)
                         .ascii(",\"first\":")
                         .id(verification.generation(), step.archive().first());
                 out.ascii(",\"last\":")
@@ -78,9 +78,9 @@ final class VerifyRoute {
                 exchange.last(Accept.NDJSON, out);
                 return;
             }
-            if (clock.monotonicNs() - toldNs >= PROGRESS_NS) {
-                toldNs = clock.monotonicNs();
-                figures(step, out.ascii("{\"type\":\"progress\",")).ascii("}\n");
+            if (clock.monotonicNs() - reportedNs >= PROGRESS_NS) {
+                reportedNs = clock.monotonicNs();
+                progress(step, out.ascii("{\"type\":\"progress\",")).ascii("}\n");
             }
             if (out.length() == 0) {
                 exchange.later(this::pull);
@@ -102,7 +102,7 @@ final class VerifyRoute {
         out.ascii(",\"detail\":").string(finding.what()).ascii("}\n");
     }
 
-    private static JsonOut figures(Verification.Step step, JsonOut out) {
+    private static JsonOut progress(Verification.Step step, JsonOut out) {
         CheckProgress archive = step.archive();
         out.ascii("\"files\":").number(archive.files());
         out.ascii(",\"bytes\":").number(archive.bytes());

@@ -5,7 +5,7 @@
  * don't bound all bodies together, check the host, refuse unknown parameters, write problem JSON, report health
  * warnings, or time out by lack of progress.
  *
- * <p><b>Tails and lines are built in one array for each event loop</b> ({@code AnswerBuffer}), and are sent as pooled
+ * <p><b>Tails and lines are built in one array for each event loop</b> ({@code ResponseBuffer}), and are sent as pooled
  * copies, so they make no garbage. A tail above 256 KiB is sent in pieces of 64 KiB, and other requests run between two
  * pieces.
  *

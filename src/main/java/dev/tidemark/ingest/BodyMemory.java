@@ -25,7 +25,7 @@ public final class BodyMemory {
     /** Greatest size of a small body. */
     private static final int SMALL_BYTES = 64 << 10;
     /** Time without progress after which a body counts as stalled. */
-    private static final long STILL_NS = 1_000_000_000;
+    private static final long STALLED_NS = 1_000_000_000;
     /** Divisor of the memory: one such part comes on top for small bodies, because complete bodies can fill the rest. */
     private static final int RESERVE_PART = 8;
     /**
@@ -39,7 +39,7 @@ public final class BodyMemory {
     /** Speed below which a body counts as stalled, after the same grace period. */
     private static final long SLOW_BYTES_A_SECOND = 256 << 10;
 
-    private static final long MOMENT_NS = 1_000_000_000;
+    private static final long GRACE_NS = 1_000_000_000;
 
     private final long bytesMax;
     private final Clock clock;
@@ -71,10 +71,10 @@ public final class BodyMemory {
     }
 
     /** Bytes that are in use, or will be soon. Stalled bodies don't count, because a large body may evict them. */
-    private long spokenFor(long nowNs) {
+    private long committedBytes(long nowNs) {
         long sum = held;
         for (Share one : arriving) {
-            sum += one.behindNs(nowNs) >= STILL_NS ? -one.bytes : one.expected(nowNs);
+            sum += one.stalledNs(nowNs) >= STALLED_NS ? -one.bytes : one.expected(nowNs);
         }
         return sum;
     }
@@ -98,14 +98,14 @@ public final class BodyMemory {
 
         private long bytes;
         /** Time of the body's last progress. */
-        private long freshNs;
+        private long progressNs;
 
         private boolean ended;
 
         private Share(Runnable lost) {
             this.lost = lost;
             begunNs = clock.monotonicNs();
-            freshNs = begunNs;
+            progressNs = begunNs;
         }
 
         /**
@@ -121,7 +121,7 @@ public final class BodyMemory {
                     return true;
                 }
                 long nowNs = clock.monotonicNs();
-                freshNs = nowNs;
+                progressNs = nowNs;
                 if (rank == 0) {
                     rank = ++arrivals + length / SMALL_BYTES;
                 } else if (heldBackNs == 0) {
@@ -131,10 +131,10 @@ public final class BodyMemory {
                     waits = true;
                     waiting.add(this);
                 }
-                while (nowNs - waiting.element().freshNs >= STILL_NS) {
+                while (nowNs - waiting.element().progressNs >= STALLED_NS) {
                     waiting.remove().waits = false;
                 }
-                if (waiting.element() != this || spokenFor(nowNs) + length > bytesMax) {
+                if (waiting.element() != this || committedBytes(nowNs) + length > bytesMax) {
                     return false;
                 }
                 waiting.remove();
@@ -147,12 +147,12 @@ public final class BodyMemory {
         }
 
         /** Time for which the body has been stalled, or by which it lags the slowest allowed speed. */
-        private long behindNs(long nowNs) {
-            return Math.max(0, Math.max(nowNs - freshNs, lateNs(SLOW_BYTES_A_SECOND, nowNs)));
+        private long stalledNs(long nowNs) {
+            return Math.max(0, Math.max(nowNs - progressNs, lateNs(SLOW_BYTES_A_SECOND, nowNs)));
         }
 
         private long lateNs(long bytesASecond, long nowNs) {
-            return nowNs - begunNs - MOMENT_NS - bytes * 1_000_000_000 / bytesASecond;
+            return nowNs - begunNs - GRACE_NS - bytes * 1_000_000_000 / bytesASecond;
         }
 
         /** Bytes that are still to come, and for which room is kept. */
@@ -171,7 +171,7 @@ public final class BodyMemory {
                 if (ended) {
                     return false;
                 }
-                freshNs = sinceNs;
+                progressNs = sinceNs;
                 if (bytes == 0) {
                     arriving.add(this);
                 }
@@ -183,16 +183,16 @@ public final class BodyMemory {
          * Resizes the share of a complete body that was unpacked or parsed, and has {@code allBytes} now. False if
          * there is no room for that.
          */
-        public boolean becomes(long allBytes) {
+        public boolean resize(long allBytes) {
             synchronized (BodyMemory.this) {
-                freshNs = clock.monotonicNs();
+                progressNs = clock.monotonicNs();
                 return !ended && take(allBytes - bytes, bytesMax / PARSED_PART);
             }
         }
 
-        /** Like {@link #becomes}, but throws a problem if there is no room. */
+        /** Like {@link #resize}, but throws a problem if there is no room. */
         void need(long allBytes) {
-            if (!becomes(allBytes)) {
+            if (!resize(allBytes)) {
                 throw Problem.overloaded(
                         "request bodies take all the memory that there is for them, and this one needs " + allBytes
                                 + " bytes now; try again");
@@ -224,7 +224,7 @@ public final class BodyMemory {
         private boolean take(long more, long onTop) {
             boolean small = bytes + more <= SMALL_BYTES;
             while (more > 0 && held + more > bytesMax + (small ? bytesMax / RESERVE_PART : onTop)) {
-                Share worst = worst(more, small ? 0 : STILL_NS);
+                Share worst = worst(more, small ? 0 : STALLED_NS);
                 if (worst == this) {
                     return false;
                 }
@@ -244,7 +244,7 @@ public final class BodyMemory {
             double most = cost(bytes + more, nowNs);
             for (Share other : arriving) {
                 double cost = other.cost(other.bytes, nowNs);
-                if (other != this && cost > most && other.behindNs(nowNs) >= stillNs) {
+                if (other != this && cost > most && other.stalledNs(nowNs) >= stillNs) {
                     worst = other;
                     most = cost;
                 }
@@ -253,7 +253,7 @@ public final class BodyMemory {
         }
 
         private double cost(long ofBytes, long nowNs) {
-            return ofBytes * (1e6 + behindNs(nowNs));
+            return ofBytes * (1e6 + stalledNs(nowNs));
         }
     }
 }

@@ -34,7 +34,7 @@ final class BodyReading {
 
     private final Limits limits;
     private final Workers workers;
-    private final BatchTurns parsing = new BatchTurns();
+    private final LargeRequestQueue parsing = new LargeRequestQueue();
 
     BodyReading(Limits limits, Workers workers) {
         this.limits = limits;
@@ -55,7 +55,7 @@ final class BodyReading {
     /** Unpacks and parses a body that isn't small. The result may come on another event loop. */
     <T> Future<T> onWorker(Function<byte[], T> parse, boolean packed, Buffer body, BodyMemory.Share share) {
         Future<T> parsed =
-                packed ? unpackAndParse(parse, body, share) : inTurn(body.length(), () -> parse.apply(bytes(body)));
+                packed ? unpackAndParse(parse, body, share) : runQueued(body.length(), () -> parse.apply(bytes(body)));
         return parsed.recover(e -> Future.failedFuture(e instanceof Problem problem ? storedNothing(problem) : e));
     }
 
@@ -69,10 +69,10 @@ final class BodyReading {
         long said = length < Integer.BYTES ? 0 : Integer.toUnsignedLong(body.getIntLE(length - Integer.BYTES));
         Future<Optional<T>> first = said > limits.bodyBytesMax()
                 ? Future.succeededFuture(Optional.empty())
-                : inTurn(said, () -> unpackAndParse(parse, bytes(body), (int) said, share));
+                : runQueued(said, () -> unpackAndParse(parse, bytes(body), (int) said, share));
         return first.compose(parsed -> parsed.isPresent()
                 ? Future.succeededFuture(parsed.get())
-                : inTurn(limits.bodyBytesMax(), () -> {
+                : runQueued(limits.bodyBytesMax(), () -> {
                     byte[] sent = bytes(body);
                     int whole = Gunzip.decodedLength(sent, limits.bodyBytesMax());
                     return unpackAndParse(parse, sent, whole, share).orElseThrow();
@@ -87,7 +87,7 @@ final class BodyReading {
     }
 
     /** Runs work on a body of so many bytes, on a worker. */
-    <T> Future<T> inTurn(long bytes, Callable<T> work) {
+    <T> Future<T> runQueued(long bytes, Callable<T> work) {
         Callable<T> careful = () -> {
             try {
                 return work.call();
@@ -96,7 +96,8 @@ final class BodyReading {
                 throw Problem.overloaded("there is no room now for a body of this size; try again");
             }
         };
-        return parsing.take((int) (BatchTurns.GREATEST * bytes / limits.bodyBytesMax()), () -> workers.call(careful));
+        return parsing.schedule(
+                (int) (LargeRequestQueue.WEIGHT_MAX * bytes / limits.bodyBytesMax()), () -> workers.call(careful));
     }
 
     /** The bytes of a body, copied only if they don't fill their array. */

@@ -21,9 +21,9 @@ final class DurableBatches {
 
     private final BodyReading reading;
     private final DurableBody bodies;
-    private final BatchTurns longArrays = new BatchTurns();
-    private final AtomicLong turnsAsked = new AtomicLong();
-    private final AtomicLong turnsEnded = new AtomicLong();
+    private final LargeRequestQueue longArrays = new LargeRequestQueue();
+    private final AtomicLong arraysQueued = new AtomicLong();
+    private final AtomicLong arraysEnded = new AtomicLong();
 
     /** The events of a request. */
     interface Batch {
@@ -46,8 +46,8 @@ final class DurableBatches {
      * keeper busy until appends time out.
      */
     BooleanSupplier watchLongArrays() {
-        long ended = turnsEnded.get();
-        return () -> turnsAsked.get() > ended;
+        long ended = arraysEnded.get();
+        return () -> arraysQueued.get() > ended;
     }
 
     /** @param type the stream's content type */
@@ -97,13 +97,15 @@ final class DurableBatches {
 
         @Override
         public <T> Future<T> lend(Function<List<NewEvent>, Future<T>> use) {
-            turnsAsked.incrementAndGet();
-            return longArrays.take(
-                    BatchTurns.GREATEST,
-                    () -> reading.inTurn(body.length, this::parse).compose(use).andThen(used -> {
-                        turnsEnded.incrementAndGet();
-                        var unused = share.becomes(body.length);
-                    }));
+            arraysQueued.incrementAndGet();
+            return longArrays.schedule(
+                    LargeRequestQueue.WEIGHT_MAX,
+                    () -> reading.runQueued(body.length, this::parse)
+                            .compose(use)
+                            .andThen(used -> {
+                                arraysEnded.incrementAndGet();
+                                var unused = share.resize(body.length);
+                            }));
         }
 
         private List<NewEvent> parse() {

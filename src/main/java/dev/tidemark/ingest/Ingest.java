@@ -45,7 +45,7 @@ public interface Ingest extends Writes {
     StreamInfo stream(StreamName name);
 
     /** Like {@link #stream}, but also queries the Redis that an adopted stream comes from. */
-    default Future<StreamInfo> look(StreamName name) {
+    default Future<StreamInfo> describe(StreamName name) {
         return Future.succeededFuture(stream(name));
     }
 

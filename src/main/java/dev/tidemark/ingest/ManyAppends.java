@@ -103,10 +103,10 @@ public final class ManyAppends {
         BodyMemory.Share share = request.share();
         return readShared(request)
                 .compose(shared -> {
-                    PartsUnderWay parts =
-                            new PartsUnderWay(shared.permitted(mustWrite), store, abandoned, callers, clock, underWay);
+                    PartRunner parts =
+                            new PartRunner(shared.permitted(mustWrite), store, abandoned, callers, clock, underWay);
                     parts.run().onComplete(ended -> share.release());
-                    return parts.untilStill(loop, stillMs).map(shared::outcomes);
+                    return parts.untilStalled(loop, stillMs).map(shared::outcomes);
                 })
                 .onFailure(refused -> share.release());
     }
@@ -192,7 +192,7 @@ public final class ManyAppends {
                         refusal.saying("line " + line + ": " + refusal.detail()).with("line", line)));
             }
         }
-        return new PartsUnderWay(parts, store, abandoned, callers, clock, underWay).run();
+        return new PartRunner(parts, store, abandoned, callers, clock, underWay).run();
     }
 
     /**

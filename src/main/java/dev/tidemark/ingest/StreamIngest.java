@@ -187,13 +187,13 @@ public final class StreamIngest implements Ingest {
     }
 
     @Override
-    public Future<StreamInfo> look(StreamName name) {
-        return streams.look(name)
+    public Future<StreamInfo> describe(StreamName name) {
+        return streams.lookUp(name)
                 .compose(stream -> stream == null ? Future.failedFuture(streams.absent(name)) : look(stream));
     }
 
     private Future<StreamInfo> look(LiveStream stream) {
-        return streams.lookAtAdopted(stream).map(adopted -> info(stream, adopted));
+        return streams.queryAdopted(stream).map(adopted -> info(stream, adopted));
     }
 
     private LiveStream find(StreamName name) {

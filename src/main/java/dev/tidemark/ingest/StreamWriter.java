@@ -52,7 +52,7 @@ final class StreamWriter {
     private final BiFunction<LiveStream, Position, Future<Void>> archive;
     private final Limits limits;
     private final EventLoop.Current loops;
-    private final BatchTurns storing = new BatchTurns();
+    private final LargeRequestQueue storing = new LargeRequestQueue();
 
     /** See {@link StreamIngest#StreamIngest}. */
     StreamWriter(
@@ -175,8 +175,8 @@ final class StreamWriter {
         int stripe = stripeOf(once == null ? null : once.producer(), request.connection(), stream.stripes());
         Future<Void> prepared = streams.prepare(stream, events);
         Future<Appends.Appended> stored = prepared == null
-                ? hand(stream, stripe, request, once, weight)
-                : prepared.compose(done -> hand(stream, stripe, request, once, weight));
+                ? sendToKeeper(stream, stripe, request, once, weight)
+                : prepared.compose(done -> sendToKeeper(stream, stripe, request, once, weight));
         return stored.compose(
                 appended -> request.archived()
                         ? archived(stream, appended.highest())
@@ -214,18 +214,18 @@ final class StreamWriter {
         return end == null || (end.isStart() && end.generation() == null)
                 ? streams.findOrCreate(request.stream(), request.lifetimes())
                 : Future.failedFuture(Objects.requireNonNullElseGet(
-                        streams.doubtOfOwner(),
+                        streams.ownershipRefusal(),
                         () -> new Problem(
                                 Problem.Kind.PRECONDITION_FAILED,
                                 "there is no stream '" + request.stream().value() + "'; nothing was stored")));
     }
 
-    private Future<Appends.Appended> hand(
+    private Future<Appends.Appended> sendToKeeper(
             LiveStream stream, int stripe, Request request, @Nullable ProducerRequest once, int weight) {
         List<NewEvent> events = request.events();
-        Future<Appends.Appended> stored = weight <= BatchTurns.SMALL
+        Future<Appends.Appended> stored = weight <= LargeRequestQueue.SMALL_WEIGHT_MAX
                 ? appends.append(stream, stripe, events, once, request.expectedEnd(), request.order())
-                : storing.take(
+                : storing.schedule(
                         weight,
                         () -> appends.append(stream, stripe, events, once, request.expectedEnd(), request.order()));
         boolean onlyFinishes = Finish.is(events.get(0).type()) && events.get(0).importId() == null;
@@ -306,10 +306,10 @@ final class StreamWriter {
         }
         int weight =
                 (int) Math.max(1_000L * events.size() / limits.batchEventsMax(), 1_000 * bytes / limits.bodyBytesMax());
-        if (weight > BatchTurns.SMALL && share != null) {
+        if (weight > LargeRequestQueue.SMALL_WEIGHT_MAX && share != null) {
             share.need(bytes + (long) EVENT_OVERHEAD_BYTES * events.size());
         }
-        return Math.min(weight, BatchTurns.GREATEST);
+        return Math.min(weight, LargeRequestQueue.WEIGHT_MAX);
     }
 
     /**
@@ -318,7 +318,7 @@ final class StreamWriter {
      * arrived: the end of the millisecond before, less the acceptance window. In the request's own stripe or member,
      * the cursor covers everything up to the last event; in the others, nothing beyond its position.
      */
-    private static Cursor cursorBehind(LiveStream stream, int stripe, Appends.Appended appended) {
+    private static Cursor cursorAfter(LiveStream stream, int stripe, Appends.Appended appended) {
         Generation generation = stream.id().generation();
         Membership member = stream.membership();
         if (member == null && stream.settings().arrivesInOrder()) {
@@ -338,7 +338,7 @@ final class StreamWriter {
         EventId[] given = new EventId[appended.ids().size()];
         Arrays.setAll(given, i -> EventId.of(appended.ids().get(i)));
         List<EventId> ids = List.of(given);
-        Cursor cursor = cursorBehind(stream, stripe, appended);
+        Cursor cursor = cursorAfter(stream, stripe, appended);
         String ack = request.archived() && complete ? "archived" : "live";
         String hint = request.hint() == null ? TimeHint.of(request.events(), ids) : request.hint();
         return new AppendResult(

@@ -4,22 +4,22 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
-import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.AdoptedKeyState;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the entries that other programs wrote to Redis to the keepers of the adopted streams. */
-public final class AdoptedStreams implements TakeIn {
+public final class AdoptedStreams implements AdoptedWriter {
     private final KeeperGroup keepers;
     private final StreamDirectory streams;
     private final Catalog catalog;
-    private final KeyNote.Store notes;
+    private final AdoptedKeyState.Store notes;
 
-    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, KeyNote.Store notes) {
+    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store notes) {
         this.keepers = keepers;
         this.streams = streams;
         this.catalog = catalog;
@@ -31,20 +31,20 @@ public final class AdoptedStreams implements TakeIn {
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
-                        : notes.note(stream).map(note -> end.with(note == null ? copiedNote(stream) : note)));
+                        : notes.keyState(stream).map(note -> end.with(note == null ? copiedNote(stream) : note)));
     }
 
     /**
      * Rebuilds a key's note from the stream's record, which has a part of it. Unlike the note, the record is also in
      * the tier and in backups. Null if the record has none.
      */
-    private static @Nullable KeyNote copiedNote(LiveStream stream) {
+    private static @Nullable AdoptedKeyState copiedNote(LiveStream stream) {
         StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();
-        return ends == null ? null : new KeyNote(ends.began(), ends.lostThrough(), null, true);
+        return ends == null ? null : new AdoptedKeyState(ends.began(), ends.lostThrough(), null, true);
     }
 
     @Override
-    public Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses) {
+    public Future<Long> write(LiveStream stream, List<Entry> entries, List<Loss> losses) {
         return keepers.onAdopted(stream, stripe -> stripe.take(entries, losses));
     }
 
@@ -54,8 +54,8 @@ public final class AdoptedStreams implements TakeIn {
     }
 
     @Override
-    public Future<Void> note(LiveStream stream, KeyNote note) {
-        return notes.note(stream, note);
+    public Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState note) {
+        return notes.keyState(stream, note);
     }
 
     @Override

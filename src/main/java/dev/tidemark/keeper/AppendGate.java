@@ -20,11 +20,11 @@ final class AppendGate {
     private @Nullable Promise<Void> drained;
 
     /** Runs an append once the gate is open. */
-    <T> Future<T> pass(CallerContext callers, Supplier<Future<T>> append) {
+    <T> Future<T> runAppend(CallerContext callers, Supplier<Future<T>> append) {
         Future<Void> opened = enter();
         return opened == null
                 ? append.get().andThen(done -> leave())
-                : callers.here(opened).compose(open -> pass(callers, append));
+                : callers.here(opened).compose(open -> runAppend(callers, append));
     }
 
     private synchronized @Nullable Future<Void> enter() {
@@ -73,7 +73,7 @@ final class AppendGate {
      * Runs a step with the gate closed. Skips the step if an append is in progress, or the gate is closed already. The
      * caller holds the lock of the stream's name.
      */
-    Future<Void> alone(Supplier<Future<Void>> step) {
+    Future<Void> runIfNoAppend(Supplier<Future<Void>> step) {
         Promise<Void> opened = Promise.promise();
         synchronized (this) {
             if (appends > 0 || closed != null) {

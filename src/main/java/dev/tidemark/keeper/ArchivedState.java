@@ -25,7 +25,7 @@ public interface ArchivedState {
      * False if this owner can't read archived events, as an interim owner can't. Memory then keeps as many events as
      * possible.
      */
-    default boolean isHere() {
+    default boolean isReadable() {
         return true;
     }
 
@@ -36,7 +36,7 @@ public interface ArchivedState {
      * A watermark that an earlier fold has written to Redis; {@link Position#ZERO} if none is known. The archive once
      * reached that far. Any thread.
      */
-    default Future<Position> copiedSeam(LiveStream stream) {
+    default Future<Position> watermarkInRedis(LiveStream stream) {
         return Future.succeededFuture(Position.ZERO);
     }
 

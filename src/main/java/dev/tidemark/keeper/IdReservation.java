@@ -66,9 +66,9 @@ public final class IdReservation {
     private final LastAcknowledged acknowledged;
     private final AtomicBoolean raising = new AtomicBoolean();
     private final AtomicLong usedMs = new AtomicLong();
-    private final Promise<Void> tried = Promise.promise();
-    private volatile long highMs;
-    private volatile String trouble = "";
+    private final Promise<Void> firstAttempt = Promise.promise();
+    private volatile long limitMs;
+    private volatile String lastError = "";
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
     private volatile long frontiersMs;
 
@@ -92,14 +92,14 @@ public final class IdReservation {
             long lossMark,
             LastAcknowledged acknowledged,
             boolean alone) {
-        this.lostBelowMs = believable(lostBelowMs, clock.wallMs());
+        this.lostBelowMs = plausible(lostBelowMs, clock.wallMs());
         this.acknowledged = acknowledged;
         this.lossMark = lossMark;
         this.store = store;
         this.clock = clock;
         boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
         // Frontiers may have reached the time at which the predecessor's ids began. They never go back.
-        this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : believable(startMs, clock.wallMs());
+        this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : plausible(startMs, clock.wallMs());
         this.furthestMs = startMs < CheckedClock.END_MS ? startMs : EventId.LAST_MS;
         this.cleanStart = cleanStart;
         first = startMs == 0;
@@ -110,13 +110,13 @@ public final class IdReservation {
      * Returns a time from disk if it is plausible, and otherwise about the present time. A time from {@link
      * CheckedClock#END_MS} on isn't plausible. Events that really have such times are found in their streams.
      */
-    public static long believable(long writtenMs, long nowMs) {
+    public static long plausible(long writtenMs, long nowMs) {
         return writtenMs < CheckedClock.END_MS ? writtenMs : nowMs + AHEAD_MS;
     }
 
     /** A time above all ids that may have been assigned until now, given a stored limit that may be outdated. */
     public static long above(long writtenMs, long nowMs) {
-        long knownMs = believable(writtenMs, nowMs);
+        long knownMs = plausible(writtenMs, nowMs);
         return Math.max(knownMs + stepMs(knownMs, nowMs), nowMs + LEAD_MS_MAX);
     }
 
@@ -148,7 +148,7 @@ public final class IdReservation {
      * The latest time that an id from Tidemark can have, as far as is known. Much later ids come from other programs.
      */
     public long furthestMs() {
-        return clock.trouble().isEmpty() ? Math.max(clock.latestMs(), Math.max(furthestMs, highMs)) : EventId.LAST_MS;
+        return clock.trouble().isEmpty() ? Math.max(clock.latestMs(), Math.max(furthestMs, limitMs)) : EventId.LAST_MS;
     }
 
     /** The highest frontier that the predecessor may have had in a stream whose order isn't final on arrival. */
@@ -228,7 +228,7 @@ public final class IdReservation {
     }
 
     /** True if an adopted stream may have had more events than this start finds. */
-    public boolean doubts(StreamRecord stream) {
+    public boolean mayLackEvents(StreamRecord stream) {
         return first || stream.createdMs() < lostBelowMs(stream);
     }
 
@@ -266,8 +266,8 @@ public final class IdReservation {
     }
 
     /** The limit: ids must have a time below it. 0 until the limit is first written. */
-    public long highMs() {
-        return highMs;
+    public long limitMs() {
+        return limitMs;
     }
 
     /** The latest millisecond of an assigned id, which a clean stop stores; 0 if no id was assigned. */
@@ -280,17 +280,17 @@ public final class IdReservation {
      * because the clock may not be set yet.
      */
     public void begin() {
-        ensure(0);
+        raiseIfNear(0);
     }
 
     /** Completes when the first attempt to write the limit has ended, on any thread. */
-    public Future<Void> tried() {
-        return tried.future();
+    public Future<Void> firstAttempt() {
+        return firstAttempt.future();
     }
 
     /** Raises the limit if {@code ms} is close to it, so that appends needn't wait for the write. */
-    public void ensure(long ms) {
-        if (highMs - ms < LOW_MS && highMs - ms < stepMs(highMs, stepsFromMs()) / 2) {
+    public void raiseIfNear(long ms) {
+        if (limitMs - ms < LOW_MS && limitMs - ms < stepMs(limitMs, stepsFromMs()) / 2) {
             raise(ms);
         }
     }
@@ -300,8 +300,8 @@ public final class IdReservation {
     }
 
     /** The error message of the last attempt to write the limit; empty if that attempt succeeded. */
-    public String trouble() {
-        return trouble;
+    public String lastError() {
+        return lastError;
     }
 
     /** Records that ids up to {@code ms} were assigned. */
@@ -309,7 +309,7 @@ public final class IdReservation {
         if (ms > usedMs.get()) {
             usedMs.accumulateAndGet(ms, Math::max);
         }
-        ensure(ms);
+        raiseIfNear(ms);
     }
 
     /**
@@ -317,10 +317,10 @@ public final class IdReservation {
      * limit.
      */
     public boolean covers(long endMs) {
-        if (endMs > highMs && endMs <= EventId.LAST_MS) {
+        if (endMs > limitMs && endMs <= EventId.LAST_MS) {
             raise(endMs);
         }
-        return endMs <= highMs || endMs > EventId.LAST_MS;
+        return endMs <= limitMs || endMs > EventId.LAST_MS;
     }
 
     /** Begins to raise the limit above {@code ms}, unless a write is in progress. */
@@ -330,7 +330,7 @@ public final class IdReservation {
 
     /** Begins to write the current limit again, unless a write is in progress. */
     public void rewrite() {
-        write(0, highMs == 0);
+        write(0, limitMs == 0);
     }
 
     private void write(long ms, boolean moves) {
@@ -339,18 +339,18 @@ public final class IdReservation {
         }
         // The limit must also lie above earlier frontiers, because after a kill, frontiers begin at the limit.
         frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
-        long fromMs = Math.max(Math.max(ms, highMs), frontiersMs);
+        long fromMs = Math.max(Math.max(ms, limitMs), frontiersMs);
         long target = moves ? fromMs + stepMs(fromMs, stepsFromMs()) : fromMs;
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
-                highMs = Math.max(highMs, target);
+                limitMs = Math.max(limitMs, target);
             }
-            trouble = stored.succeeded()
+            lastError = stored.succeeded()
                     ? ""
                     : "no ids can be reserved: "
                             + Objects.requireNonNullElseGet(stored.cause().getMessage(), stored.cause()::toString);
             raising.set(false);
-            tried.tryComplete();
+            firstAttempt.tryComplete();
         });
     }
 

@@ -11,8 +11,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.keeper.Idling.State;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.keeper.IdleState.State;
+import dev.tidemark.runtime.YieldPoints;
 import io.vertx.core.Future;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
@@ -53,7 +53,7 @@ public final class IdleStreams {
          * Removes a stream from the registry. Its keys may be removed too, unless they have an entry above the
          * watermark.
          */
-        Future<Void> rest(KeeperStream stream, Position watermark);
+        Future<Void> unregister(KeeperStream stream, Position watermark);
     }
 
     private static final class Handle extends WeakReference<KeeperStream> {
@@ -84,7 +84,7 @@ public final class IdleStreams {
         int journals = (int) idle.journalsFrom(StreamName.journalPrefix("")).count();
         directory.count.addIdle(young.count() - journals, journals);
         for (KeeperStream found : directory.view()) {
-            found.idling = new Idling(idle);
+            found.idling = new IdleState(idle);
             begin(found);
         }
         directory.idle = idle;
@@ -113,7 +113,7 @@ public final class IdleStreams {
     }
 
     /** Sets {@code archive.file_bytes}, which determines where long files end. */
-    public void haveLongFiles(long bytes) {
+    public void setFileBytes(long bytes) {
         fileBytes = bytes;
     }
 
@@ -122,7 +122,7 @@ public final class IdleStreams {
         watchers.add(watcher);
     }
 
-    private void tell(KeeperStream stream) {
+    private void notifyWatchers(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
     }
 
@@ -141,7 +141,7 @@ public final class IdleStreams {
             YoungStreams.Young stored = young.find(name);
             KeeperStream stream = stored == null ? null : idle(stored);
             found.set(stream);
-            return stream == null ? null : Points.weak(new Handle(stream, cleared));
+            return stream == null ? null : YieldPoints.weak(new Handle(stream, cleared));
         });
         return found.get();
     }
@@ -153,14 +153,14 @@ public final class IdleStreams {
     }
 
     private KeeperStream idle(YoungStreams.Young stored) {
-        KeeperStream stream = directory.stream(directory.catalog.found(stored.record()), false);
-        stream.idling = new Idling(this);
+        KeeperStream stream = directory.stream(directory.catalog.entryFor(stored.record()), false);
+        stream.idling = new IdleState(this);
         becomeIdle(stream, stored);
         return stream;
     }
 
     private void becomeIdle(KeeperStream stream, YoungStreams.Young stored) {
-        Idling idling = stream.idling();
+        IdleState idling = stream.idling();
         Finish finish = stored.finish();
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.finished(finish);
@@ -205,14 +205,14 @@ public final class IdleStreams {
      * from that record.
      */
     void creating(KeeperStream stream) {
-        stream.idling = new Idling(this);
+        stream.idling = new IdleState(this);
         forgetCleared();
-        handles.put(stream.name().value(), Points.weak(new Handle(stream, cleared)));
+        handles.put(stream.name().value(), YieldPoints.weak(new Handle(stream, cleared)));
     }
 
     synchronized void created(KeeperStream stream) {
         begin(stream);
-        tell(stream);
+        notifyWatchers(stream);
     }
 
     /**
@@ -221,7 +221,7 @@ public final class IdleStreams {
      */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
-        Idling idling = stream == null ? Idling.NEVER : stream.idling;
+        IdleState idling = stream == null ? IdleState.NEVER : stream.idling;
         if (stream == null || idling.state().staysAwake()) {
             return change.get();
         }
@@ -328,13 +328,13 @@ public final class IdleStreams {
             directory.awake.put(stream.name().value(), stream);
             stream.idling().change(idle -> idle.staysAwake() ? State.PINNED : awake);
         }
-        tell(stream);
+        notifyWatchers(stream);
         directory.stored(stream);
     }
 
-    /** See {@link Idling#restoreKeys}. */
+    /** See {@link IdleState#restoreKeys}. */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
-        Idling idling = stream.idling();
+        IdleState idling = stream.idling();
         State state = idling.state();
         if (state == State.FOUND_UNREGISTERED) {
             // Without an entry in the registry, a start after a crash of the machine would treat the stream as idle.
@@ -359,13 +359,14 @@ public final class IdleStreams {
     /**
      * Schedules the next wake-up of each young stream, for its lifetime or for retention. Walks over all young streams.
      */
-    public void planAll() {
+    public void scheduleWakeUps() {
         Consumer<StreamRecord> each = directory.onPlanned;
         young.namesFrom("").forEachRemaining(name -> {
             YoungStreams.Young stored = young.find(new StreamName(name));
             if (stored != null) {
                 each.accept(stored.record());
-                plan(stored, directory.catalog.found(stored.record()).settings(), Position.ZERO, false);
+                scheduleWakeUp(
+                        stored, directory.catalog.entryFor(stored.record()).settings(), Position.ZERO, false);
             }
         });
     }
@@ -377,7 +378,7 @@ public final class IdleStreams {
      * @param newest the end of the stream as its keeper has seen it, which may be the end of a loss
      * @param isPruned true if retention has just applied the size limit
      */
-    private void plan(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
+    private void scheduleWakeUp(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
         long lastMs = Math.max(stored.last().ms(), lostMs);
@@ -459,8 +460,8 @@ public final class IdleStreams {
      *
      * @return false if the stream stays awake
      */
-    boolean rest(KeeperStream stream) {
-        Idling idling = stream.idling();
+    boolean makeIdle(KeeperStream stream) {
+        IdleState idling = stream.idling();
         YoungStreams.Young stored;
         synchronized (this) {
             stored = young.find(stream.name());
@@ -473,19 +474,19 @@ public final class IdleStreams {
             }
             becomeIdle(stream, stored);
             forgetCleared();
-            handles.put(stream.name().value(), Points.weak(new Handle(stream, cleared)));
+            handles.put(stream.name().value(), YieldPoints.weak(new Handle(stream, cleared)));
             directory.awake.remove(stream.name().value());
-            directory.count.rests(stream);
+            directory.count.becameIdle(stream);
         }
         boolean isPruned = stream.pruning.appliedBytesMax == stream.settings().ownArchiveMaxBytes();
         stream.pruning.appliedBytesMax = 0;
-        plan(stored, stream.settings(), stream.newest(), isPruned);
-        tell(stream);
+        scheduleWakeUp(stored, stream.settings(), stream.newest(), isPruned);
+        notifyWatchers(stream);
         directory.stored(stream);
         idling.removal = directory
                 .callers
                 .here(idling.removal)
-                .transform(before -> keys.rest(stream, stored.last()))
+                .transform(before -> keys.unregister(stream, stored.last()))
                 .onFailure(failure -> wake(stream));
         return true;
     }

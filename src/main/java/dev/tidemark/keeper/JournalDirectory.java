@@ -74,7 +74,7 @@ public record JournalDirectory(StreamDirectory streams) {
         if (known != null) {
             return Future.succeededFuture(known);
         }
-        return streams.changes.run(stream.name(), () -> {
+        return streams.nameLocks.run(stream.name(), () -> {
             KeeperStream owner = streams.find(stream.name());
             if (owner == null || !owner.id().equals(stream)) {
                 return Future.failedFuture(Problem.noStream(stream.name()));
@@ -130,7 +130,7 @@ public record JournalDirectory(StreamDirectory streams) {
                 .map(StreamName::owner);
         List<Future<Void>> deletions = Stream.concat(owners().stream(), withCheckpoints)
                 .filter(name -> streams.find(name) == null && !mayReturn.test(name))
-                .map(name -> streams.changes.<Void>run(
+                .map(name -> streams.nameLocks.<Void>run(
                         name,
                         () -> streams.find(name) == null
                                 ? deleteOf(name)
@@ -143,7 +143,7 @@ public record JournalDirectory(StreamDirectory streams) {
     }
 
     public Future<Void> delete(KeeperStream journal) {
-        return streams.changes.run(
+        return streams.nameLocks.run(
                 journal.name(),
                 () -> journal.isDeleted()
                         ? Future.succeededFuture()

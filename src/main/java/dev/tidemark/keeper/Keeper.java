@@ -3,9 +3,11 @@ package dev.tidemark.keeper;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.MemoryEviction;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
-import dev.tidemark.keeper.stripe.Breakdown;
 import dev.tidemark.keeper.stripe.ForeignEntryCheck;
+import dev.tidemark.keeper.stripe.KeeperFailure;
 import dev.tidemark.keeper.stripe.StripeKeeper;
 import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
@@ -34,7 +36,7 @@ public final class Keeper {
     /** Longest pause between two ticks, used while no stripe has a deadline. */
     public static final long TICK_MS_MAX = 250;
     /** Number of checks for unused stripes within the time after which such a stripe releases its memory. */
-    private static final int RETIRE_LOOKS = 6;
+    private static final int RETIRE_CHECKS = 6;
 
     public final KeeperLoop loop;
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
@@ -62,7 +64,7 @@ public final class Keeper {
 
     private Runnable sooner = () -> {};
     private long retireLookNs;
-    private volatile Breakdown breakdown = Breakdown.NONE;
+    private volatile KeeperFailure breakdown = KeeperFailure.NONE;
 
     Keeper(
             Clock clock,
@@ -72,7 +74,7 @@ public final class Keeper {
             KeeperLimits limits,
             MemoryBudget memory,
             KeeperCounters counters) {
-        MemoryRelief relief = new MemoryRelief(memory, clock);
+        MemoryEviction relief = new MemoryEviction(memory, clock);
         this.loop = new KeeperLoop(clock, connector, archive, reservation, limits, relief, counters);
         this.rounds = new ForeignEntryCheck.Rounds<>(clock, stripes.values(), StripeOwner::checkForeignEntries);
     }
@@ -105,7 +107,7 @@ public final class Keeper {
         loop.memory.idleTails.drop(stream);
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
-                : new StripeKeeper(stream, index, this, Breakdown.NONE);
+                : new StripeKeeper(stream, index, this, KeeperFailure.NONE);
         if (stream.isDeleted()) {
             fresh.context.forgetAcknowledged();
             fresh.close().onComplete(closed -> {});
@@ -115,7 +117,7 @@ public final class Keeper {
         return fresh;
     }
 
-    /** See {@link dev.tidemark.stream.StripeTails#found}. */
+    /** See {@link dev.tidemark.stream.StripeTails#cacheTail}. */
     void remember(KeeperStream stream, List<Slice> events) {
         StripeOwner owner = stripes.get(stream.stripe(0));
         if (owner == null) {
@@ -137,19 +139,19 @@ public final class Keeper {
         return stripe.close();
     }
 
-    /** See {@link Keepers#rest}. */
-    boolean rest(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
+    /** See {@link Keepers#makeIdle}. */
+    boolean makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
         StripeOwner stripe = stream.idling().mayBecomeIdle() ? stripe(stream, 0) : null;
         if (stripe == null
-                || !stripe.mayRest(folded, lostThrough)
-                || !stream.idling().owner().rest(stream)) {
+                || !stripe.mayBecomeIdle(folded, lostThrough)
+                || !stream.idling().owner().makeIdle(stream)) {
             return false;
         }
         StripeId id = stream.stripe(0);
         stripes.remove(id);
         stopTicking(stripe);
         var unused = stripe.close();
-        stream.closed();
+        stream.markClosed();
         // If the process is killed before this point, the next start treats the stream as awake, and removes its keys.
         stream.idling().removal.onSuccess(removed -> {
             if (!stripes.containsKey(id)) {
@@ -163,7 +165,7 @@ public final class Keeper {
      * Logs an unexpected failure of a stripe's owner, and replaces that owner with {@code successor}, unless the stripe
      * was closed.
      */
-    public void brokeDown(Breakdown now, Throwable failure, StripeOwner failed, StripeOwner successor) {
+    public void brokeDown(KeeperFailure now, Throwable failure, StripeOwner failed, StripeOwner successor) {
         LOG.error("{}", now.what(), failure);
         breakdown = now;
         if (stripes.replace(failed.context.stripe, failed, successor)) {
@@ -214,7 +216,7 @@ public final class Keeper {
     private void tickWithin(long ms) {
         if (ms < pauseMs) {
             pauseMs = ms;
-            loop.beatsWithin(ms);
+            loop.ticksWithin(ms);
             sooner.run();
         }
     }
@@ -234,7 +236,7 @@ public final class Keeper {
         if (loop.isStopped()) {
             return;
         }
-        loop.beatsWithin(TICK_MS_MAX);
+        loop.ticksWithin(TICK_MS_MAX);
         // Reading the clock detects a jump of the wall clock, even if nothing else reads the time.
         long unused = loop.clock.wallMs();
         if (loop.mustConnect()) {
@@ -255,7 +257,7 @@ public final class Keeper {
         loop.memory.idleTails.expire(loop.limits.idleMs());
         rounds.tick();
         retireUnused();
-        loop.beatsWithin(pauseMs);
+        loop.ticksWithin(pauseMs);
     }
 
     private void tick(StripeOwner stripe, long nowNs) {
@@ -274,7 +276,7 @@ public final class Keeper {
 
     private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
-        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_LOOKS, stripes.size() * RETIRE_LOOK_NS);
+        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_LOOK_NS);
         if (nowNs - retireLookNs >= pauseNs) {
             retireLookNs = nowNs;
             stripes.values().forEach(StripeOwner::retireIfUnused);

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.keeper.memory.RefusalReason;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -28,20 +29,20 @@ public final class KeeperCounters {
     public final LongAdder quarantined = new LongAdder();
     public final StuckStripes stuck = new StuckStripes();
     public final LongAdder payloadsMoved = new LongAdder();
-    private final Map<RefusedFor, LongAdder> refused = new EnumMap<>(RefusedFor.class);
+    private final Map<RefusalReason, LongAdder> refused = new EnumMap<>(RefusalReason.class);
     /** The latest refusal of each kind that health reports. */
     private final Map<String, LastRefusal> lastRefusals = new ConcurrentHashMap<>();
 
     private record LastRefusal(String why, long atNs) {}
 
     KeeperCounters() {
-        for (RefusedFor reason : RefusedFor.values()) {
+        for (RefusalReason reason : RefusalReason.values()) {
             refused.put(reason, new LongAdder());
         }
     }
 
     /** Counts a refused append. */
-    public void refused(RefusedFor reason, long nowNs) {
+    public void refused(RefusalReason reason, long nowNs) {
         counted(reason).increment();
         if (reason.concernsAll()) {
             lastRefusals.put(reason.label(), new LastRefusal(reason.text(), nowNs));
@@ -53,11 +54,11 @@ public final class KeeperCounters {
         lastRefusals.put("wrong_key", new LastRefusal(why, nowNs));
     }
 
-    public long refused(RefusedFor reason) {
+    public long refused(RefusalReason reason) {
         return counted(reason).sum();
     }
 
-    private LongAdder counted(RefusedFor reason) {
+    private LongAdder counted(RefusalReason reason) {
         return Objects.requireNonNull(refused.get(reason));
     }
 

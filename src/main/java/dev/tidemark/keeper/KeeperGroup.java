@@ -11,18 +11,21 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.append.Refusals;
+import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.MemoryPool;
+import dev.tidemark.keeper.memory.RoomWait;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.keeper.stripe.StripeMemory;
 import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StripeTails;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -41,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * The keepers of a shard, each on an event loop. Assigns stripes to them by hash, and passes calls from any thread to
  * the loop that owns the stripe.
  */
-public final class KeeperGroup implements Keepers, Appends, SealedChunks, StripeTails {
+public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, StripeTails {
     private static final long ROOM_LOOK_MS = 200;
 
     private final Vertx vertx;
@@ -133,10 +136,10 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
             @Nullable ExpectedEnd expectedEnd,
             WriterOrder order) {
         return ((KeeperStream) stream)
-                .life.guarded(callers, () -> hand(stream, stripe, events, request, expectedEnd, order));
+                .life.guarded(callers, () -> sendToKeeper(stream, stripe, events, request, expectedEnd, order));
     }
 
-    private Future<Appended> hand(
+    private Future<Appended> sendToKeeper(
             LiveStream stream,
             int stripe,
             List<NewEvent> events,
@@ -168,7 +171,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
                         call(owner(stream, 0), keeper -> Future.succeededFuture(task.apply(adopted(keeper, stream)))));
     }
 
-    /** See {@link TakeIn#foldSoon}. */
+    /** See {@link AdoptedWriter#foldSoon}. */
     void foldSoon(LiveStream stream) {
         owner(stream, 0).execute(keeper -> adopted(keeper, stream).foldSoon());
     }
@@ -230,7 +233,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     }
 
     @Override
-    public void found(LiveStream stream, List<Slice> newest) {
+    public void cacheTail(LiveStream stream, List<Slice> newest) {
         owner(stream, 0).execute(keeper -> keeper.remember((KeeperStream) stream, newest));
     }
 
@@ -240,7 +243,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         return loop.trouble().isEmpty()
                 && !loop.isStopped()
                 && !loop.isOusted()
-                && loop.awayNs() <= withinMs * 1_000_000;
+                && loop.overdueNs() <= withinMs * 1_000_000;
     }
 
     @Override
@@ -284,8 +287,8 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
     }
 
     @Override
-    public Future<Boolean> rest(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
-        return call(owner(stream, 0), keeper -> Future.succeededFuture(keeper.rest(stream, folded, lostThrough)));
+    public Future<Boolean> makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
+        return call(owner(stream, 0), keeper -> Future.succeededFuture(keeper.makeIdle(stream, folded, lostThrough)));
     }
 
     /** True if no append waits for its response. */
@@ -314,14 +317,14 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
         return counters.refusing(clock.monotonicNs());
     }
 
-    /** See {@link MemoryBudget#redisHas}. */
+    /** See {@link MemoryBudget#setRedisRoom}. */
     public void liveLogRoom(long leftBytes, long provisionalBytesMax) {
-        memory.redisHas(leftBytes, provisionalBytesMax);
+        memory.setRedisRoom(leftBytes, provisionalBytesMax);
     }
 
-    /** See {@link MemoryBudget#diskHas}. */
+    /** See {@link MemoryBudget#setDiskRoom}. */
     public void diskRoom(long leftBytes, String trouble) {
-        memory.diskHas(leftBytes, trouble);
+        memory.setDiskRoom(leftBytes, trouble);
     }
 
     /** Heap bytes of this shard's events in memory, and of its appends in progress. */
@@ -370,7 +373,7 @@ public final class KeeperGroup implements Keepers, Appends, SealedChunks, Stripe
 
         private void awaitTick() {
             cancelTick.run();
-            cancelTick = Beats.next(context, keeper.pauseMs(), this::tick);
+            cancelTick = AlignedTimers.next(context, keeper.pauseMs(), this::tick);
         }
 
         private void tick() {

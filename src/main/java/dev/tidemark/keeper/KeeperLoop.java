@@ -1,5 +1,7 @@
 package dev.tidemark.keeper;
 
+import dev.tidemark.keeper.memory.MemoryEviction;
+import dev.tidemark.keeper.memory.RoomWait;
 import dev.tidemark.keeper.stripe.PackedChunks;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.StripeAppender;
@@ -38,7 +40,7 @@ public final class KeeperLoop {
     public final KeeperLimits limits;
     public final ArchivedState archive;
     public final IdReservation reservation;
-    public final MemoryRelief memory;
+    public final MemoryEviction memory;
     public final KeeperCounters counters;
     public final RoomWait room;
     public final PackedChunks packed = new PackedChunks();
@@ -50,21 +52,21 @@ public final class KeeperLoop {
     private long connectAtNs;
     private long backoffNs = BACKOFF_NS_MIN;
     /** Time of Redis's last response to an append. */
-    private long answeredNs;
+    private long responseNs;
 
     /**
-     * True if an append was sent since Redis's last response. {@link #askedNs} is the time of the first such append.
+     * True if an append was sent since Redis's last response. {@link #sentNs} is the time of the first such append.
      */
-    private boolean asked;
+    private boolean awaitsResponse;
 
-    private long askedNs;
+    private long sentNs;
 
     /** Bytes that Redis may have to write before its next response. */
     private long bytesAhead;
 
     private volatile String trouble = "";
     /** Latest time at which the loop should run again. */
-    private volatile long beatDueNs;
+    private volatile long tickDueNs;
 
     /** Time until which the loop counts as catching up with the input that arrived during a pause of its own. */
     private long caughtUpNs;
@@ -77,7 +79,7 @@ public final class KeeperLoop {
             ArchivedState archive,
             IdReservation reservation,
             KeeperLimits limits,
-            MemoryRelief memory,
+            MemoryEviction memory,
             KeeperCounters counters) {
         this.clock = clock;
         this.connector = connector;
@@ -87,10 +89,10 @@ public final class KeeperLoop {
         this.memory = memory;
         this.counters = counters;
         this.room = new RoomWait(clock, limits.roomMs());
-        this.answeredNs = clock.monotonicNs();
-        this.beatDueNs = answeredNs;
-        this.caughtUpNs = answeredNs;
-        this.openingsUntilNs = answeredNs;
+        this.responseNs = clock.monotonicNs();
+        this.tickDueNs = responseNs;
+        this.caughtUpNs = responseNs;
+        this.openingsUntilNs = responseNs;
     }
 
     /** Records that a stripe has opened. */
@@ -160,7 +162,7 @@ public final class KeeperLoop {
             return;
         }
         appender = connection;
-        asked = false;
+        awaitsResponse = false;
         if (!trouble.isEmpty()) {
             LOG.info("connected to the live log");
         }
@@ -194,20 +196,20 @@ public final class KeeperLoop {
     // ---- responses of Redis ----
 
     /** Records that Redis has responded to an append. */
-    public void answered() {
-        answeredNs = clock.monotonicNs();
-        asked = false;
+    public void responded() {
+        responseNs = clock.monotonicNs();
+        awaitsResponse = false;
         bytesAhead = bytesInFlight();
     }
 
     /** Records that an append was sent to Redis. */
-    public void asked() {
+    public void appendSent() {
         long nowNs = clock.monotonicNs();
-        if (!asked) {
-            asked = true;
-            askedNs = nowNs;
+        if (!awaitsResponse) {
+            awaitsResponse = true;
+            sentNs = nowNs;
         }
-        if (nowNs - askedNs <= BURST_NS) {
+        if (nowNs - sentNs <= BURST_NS) {
             bytesAhead = bytesInFlight();
         }
     }
@@ -240,16 +242,16 @@ public final class KeeperLoop {
      * the cause.
      */
     public boolean isSilent() {
-        return (clock.monotonicNs() - answeredNs) / 1_000_000 > silentMsMax() && !isCatchingUp();
+        return (clock.monotonicNs() - responseNs) / 1_000_000 > silentMsMax() && !isCatchingUp();
     }
 
     /** True during and shortly after a pause of the loop itself. Responses may be unread then, and commands unsent. */
     private boolean isCatchingUp() {
-        return awayNs() > 0 || clock.monotonicNs() - caughtUpNs < 0;
+        return overdueNs() > 0 || clock.monotonicNs() - caughtUpNs < 0;
     }
 
     /** Longest time that an append may now wait in the queue of an open stripe. */
-    public long turnMsMax() {
+    public long queueMsMax() {
         return (isCatchingUp() ? BUSY_FACTOR : 1) * limits.resumeMs();
     }
 
@@ -257,7 +259,7 @@ public final class KeeperLoop {
      * Longest time that an append may now wait for Redis's response. A busy Redis gets much more time than a silent
      * one.
      */
-    public long answerMsMax() {
+    public long responseMsMax() {
         return isSilent() ? silentMsMax() : Math.max(BUSY_FACTOR * limits.resumeMs(), silentMsMax());
     }
 
@@ -267,18 +269,18 @@ public final class KeeperLoop {
      * Sets the deadline of the loop's next tick to {@code ms} from now. A loop that has missed its last deadline gets
      * the missed time to catch up.
      */
-    void beatsWithin(long ms) {
+    void ticksWithin(long ms) {
         long nowNs = clock.monotonicNs();
-        if (awayNs() > 0) {
-            long missedNs = Math.max(0, caughtUpNs - nowNs) + nowNs - beatDueNs;
+        if (overdueNs() > 0) {
+            long missedNs = Math.max(0, caughtUpNs - nowNs) + nowNs - tickDueNs;
             caughtUpNs = nowNs + Math.min(missedNs, limits.resumeMs() * 1_000_000);
         }
-        beatDueNs = nowNs + ms * 1_000_000;
+        tickDueNs = nowNs + ms * 1_000_000;
     }
 
     /** Nanoseconds by which the event loop is overdue; zero or less if it is on time. Any thread. */
-    long awayNs() {
-        return clock.monotonicNs() - beatDueNs - LATE_NS;
+    long overdueNs() {
+        return clock.monotonicNs() - tickDueNs - LATE_NS;
     }
 
     /** True if another owner may have taken over, and may append to this loop's stripes. Any thread. */

@@ -92,10 +92,10 @@ public final class KeeperStream implements LiveStream {
     public final LongAdder appendedBytes = new LongAdder();
 
     /** Null unless this is a member of a spread stream. */
-    public final @Nullable Siblings siblings;
+    public final @Nullable MemberProgress siblings;
 
     /** Set before anybody else sees the stream. */
-    volatile Idling idling = Idling.NEVER;
+    volatile IdleState idling = IdleState.NEVER;
 
     /** True if this process has created the stream, and the stream hasn't been idle since. */
     private volatile boolean createdHere;
@@ -118,7 +118,7 @@ public final class KeeperStream implements LiveStream {
     public volatile long idsSteppedMs;
 
     /** Supplies the shard's collections, or null while there are none. Set before other threads see the stream. */
-    Supplier<@Nullable Copying> copying = () -> null;
+    Supplier<@Nullable CollectionHooks> copying = () -> null;
 
     /**
      * Time that the stream's creation has waited for room in Redis. It counts towards the wait of the first append,
@@ -144,7 +144,7 @@ public final class KeeperStream implements LiveStream {
             Consumer<KeeperStream> onChange,
             Consumer<KeeperStream> onStored) {
         this.entry = entry;
-        this.siblings = entry.record().membership() == null ? null : new Siblings();
+        this.siblings = entry.record().membership() == null ? null : new MemberProgress();
         this.createdHere = createdHere;
         // New ids must lie above the erased ones, or they would be hidden too. After a restore, only the record may
         // show these.
@@ -304,10 +304,10 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
-    public boolean isKept(long withinMs) {
+    public boolean areKeepersAlive(long withinMs) {
         return allStripes(stripe -> {
             KeeperLoop loop = stripe.loop;
-            return loop == null || loop.awayNs() <= withinMs * 1_000_000;
+            return loop == null || loop.overdueNs() <= withinMs * 1_000_000;
         });
     }
 
@@ -390,7 +390,7 @@ public final class KeeperStream implements LiveStream {
 
     // ---- idle and awake ----
 
-    public Idling idling() {
+    public IdleState idling() {
         return idling;
     }
 
@@ -401,7 +401,7 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public boolean isIdleAndWhole() {
-        return idling.state() == Idling.State.IDLE_WHOLE;
+        return idling.state() == IdleState.State.IDLE_WHOLE;
     }
 
     @Override
@@ -415,7 +415,7 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
-    public void isReadTo(int events) {
+    public void recordReadDepth(int events) {
         Stripe stripe = stripes.get(0);
         if (events > stripe.readDepth) {
             synchronized (stripe) {
@@ -445,7 +445,7 @@ public final class KeeperStream implements LiveStream {
     }
 
     /** Resets the published state when the stream becomes idle, as if it had never been opened. */
-    void closed() {
+    void markClosed() {
         createdHere = false;
         Stripe stripe = published(0);
         stripe.liveLogAtOpening = null;
@@ -458,7 +458,7 @@ public final class KeeperStream implements LiveStream {
     public void publish(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
-        Copying collections = copying.get();
+        CollectionHooks collections = copying.get();
         if (collections != null
                 && snapshot.isOpen()
                 && !(before.isOpen()
@@ -467,14 +467,14 @@ public final class KeeperStream implements LiveStream {
             collections.advanced(this);
         }
         changes.changed();
-        advanced();
+        wakeFollowers();
     }
 
     /**
      * Wakes the followers and watchers, because there are new events, or because the live log became reachable or
      * unreachable.
      */
-    public void advanced() {
+    public void wakeFollowers() {
         for (Runnable follower : followers) {
             follower.run();
         }
@@ -509,9 +509,9 @@ public final class KeeperStream implements LiveStream {
         return hasBegunRenewal;
     }
 
-    void deleted() {
+    void markDeleted() {
         deleted = true;
-        advanced();
+        wakeFollowers();
     }
 
     public Problem gone() {

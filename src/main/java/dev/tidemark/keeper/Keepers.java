@@ -30,7 +30,7 @@ public interface Keepers {
      * @param lostThrough end of the loss at the stream's end, as the archive has recorded it; {@link Position#ZERO} for
      *     none
      */
-    Future<Boolean> rest(KeeperStream stream, @Nullable Position folded, Position lostThrough);
+    Future<Boolean> makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough);
 
     /** Closes the stripes of a deleted stream; appends in progress fail. */
     Future<Void> close(KeeperStream stream);

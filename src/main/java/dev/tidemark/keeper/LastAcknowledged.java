@@ -2,7 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
-import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import io.vertx.core.Future;
 
 /**
@@ -32,8 +32,8 @@ public interface LastAcknowledged {
         long ordinal();
 
         /** Entry and ordinal together, by which an opening verifies that a live log belongs to this stripe. */
-        default Witness witness() {
-            return new Witness(entry(), ordinal());
+        default ExpectedEntry witness() {
+            return new ExpectedEntry(entry(), ordinal());
         }
 
         /** Records that all entries up to {@code entry} are acknowledged. Doesn't block. */

@@ -54,19 +54,19 @@ public final class Lifetimes {
     private static final long CREATION_MS = 100;
 
     private final StreamDirectory streams;
-    private final Sources sources;
+    private final AdoptionSources sources;
     private final Clock clock;
-    final DoubtedUses doubted;
+    final UsesDuringClockJump doubted;
     private volatile RemovalLog removals;
 
-    Lifetimes(StreamDirectory streams, Sources sources, Clock clock) {
+    Lifetimes(StreamDirectory streams, AdoptionSources sources, Clock clock) {
         this.streams = streams;
         this.sources = sources;
         this.clock = clock;
         removals = new RemovalLog(clock);
-        doubted = new DoubtedUses(
+        doubted = new UsesDuringClockJump(
                 clock,
-                (stream, use) -> streams.changes.run(
+                (stream, use) -> streams.nameLocks.run(
                         stream.name(),
                         () -> streams.catalog.revise(
                                 stream.entry,
@@ -87,7 +87,7 @@ public final class Lifetimes {
         }
     }
 
-    /** See {@link DoubtedUses#settle}. */
+    /** See {@link UsesDuringClockJump#settle}. */
     public void settleDoubts() {
         doubted.settle();
     }
@@ -130,7 +130,7 @@ public final class Lifetimes {
     }
 
     /**
-     * The time at which {@link #look} must next run for a stream.
+     * The time at which {@link #endIfDue} must next run for a stream.
      *
      * @param writableSinceMs the end of the last outage, or the time of the start. Writers get a whole {@code
      *     finish_after_idle} from then on
@@ -163,8 +163,8 @@ public final class Lifetimes {
     // ---- ending
 
     /** Finishes or deletes a stream whose time is over. The stream is opened first, because Redis may have newer events than the archive. */
-    public Future<Void> look(KeeperStream stream, long writableSinceMs, Appends appends) {
-        return noteKey(stream)
+    public Future<Void> endIfDue(KeeperStream stream, long writableSinceMs, Appends appends) {
+        return recordKeyState(stream)
                 .compose(noted -> expiresMs(stream) <= clock.retentionMs() ? expire(stream) : Future.succeededFuture())
                 .compose(kept -> stream.isDeleted() || finishesMs(stream, writableSinceMs) > clock.retentionMs()
                         ? Future.succeededFuture()
@@ -177,7 +177,7 @@ public final class Lifetimes {
      */
     private Future<Void> finish(KeeperStream stream, long writableSinceMs, Appends appends) {
         return stream.open()
-                .compose(opened -> streams.changes.run(stream.name(), () -> {
+                .compose(opened -> streams.nameLocks.run(stream.name(), () -> {
                     ExpectedEnd end = new ExpectedEnd(null, stream.newest());
                     return isOver(stream, finishesMs(stream, writableSinceMs))
                             ? appends.append(stream, 0, List.of(Finish.event(Finish.IDLE)), null, end)
@@ -214,15 +214,15 @@ public final class Lifetimes {
         return stream.open()
                 .compose(opened ->
                         stream.adoption() == null ? Future.succeededFuture(true) : sources.isStillGone(stream))
-                .compose(may -> streams.changes.run(
+                .compose(may -> streams.nameLocks.run(
                         stream.name(),
-                        () -> stream.life.gate.alone(() -> may && isOver(stream, expiresMs(stream))
+                        () -> stream.life.gate.runIfNoAppend(() -> may && isOver(stream, expiresMs(stream))
                                 ? removeIfCopied(stream)
                                 : Future.succeededFuture())));
     }
 
     private Future<Void> removeIfCopied(KeeperStream stream) {
-        Copying collections = streams.copying;
+        CollectionHooks collections = streams.copying;
         return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
                 .compose(delayMs -> {
                     if (delayMs == 0) {
@@ -239,13 +239,13 @@ public final class Lifetimes {
 
     /** See {@link Streams#expiresInMs}. */
     Future<Long> expiresInMs(StreamName name) {
-        return settle(name).map(settled -> leftMs(existing(name)));
+        return refreshAndExpire(name).map(settled -> leftMs(existing(name)));
     }
 
     /** See {@link Streams#expire}. */
     Future<Boolean> change(StreamName name, Expiry expiry) {
-        return settle(name)
-                .compose(settled -> streams.changes.run(name, () -> {
+        return refreshAndExpire(name)
+                .compose(settled -> streams.nameLocks.run(name, () -> {
                     KeeperStream stream = existing(name);
                     if (stream.id().generation().isAdopted()) {
                         throw stream.readOnly();
@@ -271,7 +271,7 @@ public final class Lifetimes {
     /**
      * Opens a stream if that is needed to know the time of its last append, and deletes the stream if it has expired.
      */
-    private Future<Void> settle(StreamName name) {
+    private Future<Void> refreshAndExpire(StreamName name) {
         KeeperStream stream = streams.find(name);
         if (stream == null || expiresMs(stream) == Long.MAX_VALUE) {
             return Future.succeededFuture();
@@ -296,16 +296,16 @@ public final class Lifetimes {
     // ---- the record
 
     /** Writes to an adopted stream's record since when its key is missing, or that the key is back. */
-    private Future<Void> noteKey(KeeperStream stream) {
-        Sources.Key key = stream.adoption() == null ? Sources.Key.UNKNOWN : sources.key(stream);
+    private Future<Void> recordKeyState(KeeperStream stream) {
+        AdoptionSources.Key key = stream.adoption() == null ? AdoptionSources.Key.UNKNOWN : sources.key(stream);
         long goneMs = stream.entry.record().keyGoneMs();
-        if (key == Sources.Key.UNKNOWN
-                || (key == Sources.Key.GONE) == (goneMs != 0)
-                || (key == Sources.Key.GONE && !clock.doubt().isEmpty())
+        if (key == AdoptionSources.Key.UNKNOWN
+                || (key == AdoptionSources.Key.GONE) == (goneMs != 0)
+                || (key == AdoptionSources.Key.GONE && !clock.doubt().isEmpty())
                 || !clock.trouble().isEmpty()) {
             return Future.succeededFuture();
         }
-        long nextMs = key == Sources.Key.GONE ? clock.wallMs() : 0;
+        long nextMs = key == AdoptionSources.Key.GONE ? clock.wallMs() : 0;
         return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(0, 0, nextMs)));
     }
 
@@ -341,7 +341,7 @@ public final class Lifetimes {
             return Future.succeededFuture();
         }
         long leadMs = Math.min(READ_LEAD_MS, stream.settings().expireAfterMs() / 4);
-        return streams.changes.run(
+        return streams.nameLocks.run(
                 stream.name(),
                 () -> lifeSinceMs(stream) >= clock.wallMs() || !clock.trouble().isEmpty()
                         ? Future.succeededFuture()

@@ -29,14 +29,14 @@ public final class MemberDirectory {
     /** @param taken true if the shard may have another owner by now */
     public MemberDirectory(StreamDirectory streams, BooleanSupplier taken, IdReservation ids, Clock clock) {
         this.ids = ids;
-        streams.taken = taken;
+        streams.mayBeTakenOver = taken;
         this.streams = streams;
         this.clock = clock;
     }
 
     /** False if the shard may have another owner, so that the records here may be outdated. */
     public boolean isOurs() {
-        return !streams.taken.getAsBoolean();
+        return !streams.mayBeTakenOver.getAsBoolean();
     }
 
     /** All streams of the shard. */
@@ -55,7 +55,7 @@ public final class MemberDirectory {
 
     /** Moves a member's frontier up to an event of another member. */
     public void reach(KeeperStream member, Position newest) {
-        Siblings siblings = Objects.requireNonNull(member.siblings);
+        MemberProgress siblings = Objects.requireNonNull(member.siblings);
         if (newest.isAfter(siblings.reached())) {
             siblings.reach(newest);
             streams.keepers.reach(member);
@@ -66,7 +66,7 @@ public final class MemberDirectory {
 
     /** Creates the head of a spread stream, or merges settings into the stream that has the name. */
     public Future<Streams.Created> putHead(StreamName name, Map<Setting, ?> changes) {
-        return streams.changes.run(name, () -> {
+        return streams.nameLocks.run(name, () -> {
             KeeperStream there = streams.find(name);
             return there == null
                     ? streams.create(streams.catalog.draftHead(name, changes), true)
@@ -75,7 +75,7 @@ public final class MemberDirectory {
     }
 
     /** Completes when the head's record would survive a loss of Redis. */
-    public Future<Void> secure(KeeperStream head) {
+    public Future<Void> persistHead(KeeperStream head) {
         return streams.foldAll(head);
     }
 
@@ -87,7 +87,7 @@ public final class MemberDirectory {
 
     /** Deletes a head whose other members are gone. */
     public Future<Void> removeHead(KeeperStream head) {
-        return streams.changes.run(
+        return streams.nameLocks.run(
                 head.name(),
                 () -> head.isDeleted()
                         ? Future.succeededFuture()
@@ -105,22 +105,22 @@ public final class MemberDirectory {
      * @param ask fetches the current record of that name from the head's shard
      * @return the fetched record
      */
-    public Future<Optional<StreamRecord>> conform(
+    public Future<Optional<StreamRecord>> syncWithHead(
             StreamName name, int index, Supplier<Future<Optional<StreamRecord>>> ask) {
-        return streams.changes.run(
+        return streams.nameLocks.run(
                 name,
                 () -> ask.get()
-                        .compose(found -> found.map(head -> conform(head, index))
+                        .compose(found -> found.map(head -> syncWithHead(head, index))
                                 .orElse(Future.succeededFuture())
                                 .map(found)));
     }
 
     /**
      * Deletes a member if its head was deleted. The head's shard is queried under the lock of the name, as in {@link
-     * #conform}.
+     * #syncWithHead}.
      */
     public Future<Void> removeIf(KeeperStream member, Supplier<Future<Boolean>> isHeadDeleted) {
-        return streams.changes.run(
+        return streams.nameLocks.run(
                 member.name(),
                 () -> isHeadDeleted
                         .get()
@@ -133,7 +133,7 @@ public final class MemberDirectory {
      * Applies a head's record to its member here. A member is deleted only if its head is being deleted, or if a new
      * stream has taken the name.
      */
-    private Future<Void> conform(StreamRecord head, int index) {
+    private Future<Void> syncWithHead(StreamRecord head, int index) {
         KeeperStream there = streams.find(head.id().name());
         boolean same = there != null && there.id().equals(head.id());
         if (!wants(head, index)) {

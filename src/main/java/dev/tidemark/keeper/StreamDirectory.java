@@ -16,9 +16,11 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.keeper.memory.MemoryPool;
+import dev.tidemark.keeper.memory.StreamCount;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.Turns;
+import dev.tidemark.runtime.KeyedSerializer;
 import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
@@ -68,7 +70,7 @@ public final class StreamDirectory implements Streams {
     final Catalog catalog;
     final Keepers keepers;
     private final Function<LiveStream, Future<?>> fold;
-    private final Sources sources;
+    private final AdoptionSources sources;
     private final boolean autoCreate;
     final StreamCount count;
     final PrefixCounts listed = new PrefixCounts(this);
@@ -78,9 +80,9 @@ public final class StreamDirectory implements Streams {
     /** Null unless the shard has young streams. Set before the directory is used. */
     volatile @Nullable IdleStreams idle;
     /** True if a cluster may have assigned the shard to another node. */
-    volatile BooleanSupplier taken = () -> false;
+    volatile BooleanSupplier mayBeTakenOver = () -> false;
     /** Null until the shard has a collection. */
-    volatile @Nullable Copying copying;
+    volatile @Nullable CollectionHooks copying;
 
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
@@ -92,7 +94,7 @@ public final class StreamDirectory implements Streams {
     /** See {@link JournalDirectory#deleteStrays}. */
     final AtomicBoolean mayHaveStrayJournals = new AtomicBoolean(true);
 
-    final Turns<StreamName> changes;
+    final KeyedSerializer<StreamName> nameLocks;
 
     public final Lifetimes lifetimes;
 
@@ -114,7 +116,7 @@ public final class StreamDirectory implements Streams {
             Catalog catalog,
             Keepers keepers,
             Function<LiveStream, Future<?>> fold,
-            Sources sources,
+            AdoptionSources sources,
             boolean autoCreate,
             int streamsMax,
             int streamsPerMinute,
@@ -128,7 +130,7 @@ public final class StreamDirectory implements Streams {
         this.count = new StreamCount(streamsMax, streamsPerMinute, clock);
         this.clock = clock;
         this.callers = callers;
-        changes = new Turns<>(callers);
+        nameLocks = new KeyedSerializer<>(callers);
         lossStore = (entry, loss) -> catalog.revise(entry, record -> record.with(loss));
         lifetimes = new Lifetimes(this, sources, clock);
     }
@@ -157,7 +159,7 @@ public final class StreamDirectory implements Streams {
     // ---- collections
 
     /** Connects the streams to the shard's collections. Called when the shard gets its first collection. */
-    public void copyWith(Copying collections) {
+    public void copyWith(CollectionHooks collections) {
         copying = collections;
     }
 
@@ -167,12 +169,12 @@ public final class StreamDirectory implements Streams {
         if (stream == null || !stream.settings().isCollection()) {
             return null;
         }
-        Problem doubt = doubtOfOwner();
+        Problem doubt = ownershipRefusal();
         if (doubt != null) {
             // The read that follows may reach the next owner, whose sources have newer events.
             return Future.succeededFuture(Collected.unknown(doubt.detail()));
         }
-        Copying collections = copying;
+        CollectionHooks collections = copying;
         return collections == null
                 ? Future.succeededFuture(Collected.unknown(""))
                 : collections.collected(stream, waitMs);
@@ -193,7 +195,8 @@ public final class StreamDirectory implements Streams {
 
     /** See {@link Catalog#endCollecting}. */
     public Future<Void> endCollecting(KeeperStream collection) {
-        return changes.run(collection.name(), () -> catalog.endCollecting(collection.entry))
+        return nameLocks
+                .run(collection.name(), () -> catalog.endCollecting(collection.entry))
                 .onSuccess(ended -> count.collections.remove(collection.id()));
     }
 
@@ -244,9 +247,9 @@ public final class StreamDirectory implements Streams {
         storageWatchers.forEach(watcher -> watcher.accept(stream));
     }
 
-    /** See {@link Catalog#inTurn}. */
+    /** See {@link Catalog#withRecordLock}. */
     public Future<Void> whileUnchanged(KeeperStream stream, Supplier<Future<Void>> task) {
-        return catalog.inTurn(stream.entry, task);
+        return catalog.withRecordLock(stream.entry, task);
     }
 
     /** See {@link IdleStreams#whileOpen}. */
@@ -261,8 +264,8 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public @Nullable Problem doubtOfOwner() {
-        return taken.getAsBoolean()
+    public @Nullable Problem ownershipRefusal() {
+        return mayBeTakenOver.getAsBoolean()
                 ? Problem.unavailable(Problem.Stored.NO, "the shard may have another owner by now; try again")
                 : null;
     }
@@ -309,7 +312,7 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public Future<@Nullable LiveStream> look(StreamName name) {
+    public Future<@Nullable LiveStream> lookUp(StreamName name) {
         return unlessExpired(name, stream -> {});
     }
 
@@ -376,7 +379,7 @@ public final class StreamDirectory implements Streams {
                     Problem.notFound("there is no stream '" + name + "', and streams.auto_create is off"));
         }
         long arrivedNs = clock.monotonicNs();
-        return changes.run(name, () -> {
+        return nameLocks.run(name, () -> {
             KeeperStream meanwhile = find(name);
             return meanwhile == null ? createWithRoom(name, wanted, arrivedNs) : Future.succeededFuture(meanwhile);
         });
@@ -405,7 +408,7 @@ public final class StreamDirectory implements Streams {
     @Override
     public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
         return use(name)
-                .compose(unexpired -> changes.run(name, () -> {
+                .compose(unexpired -> nameLocks.run(name, () -> {
                     KeeperStream there = find(name);
                     if (there != null) {
                         return Future.succeededFuture(new Created(there, false));
@@ -455,7 +458,7 @@ public final class StreamDirectory implements Streams {
     }
 
     private Future<Created> putInTurn(StreamName name, Map<Setting, ?> changed) {
-        return changes.run(name, () -> {
+        return nameLocks.run(name, () -> {
             KeeperStream there = find(name);
             if (there == null) {
                 return create(name, changed, null);
@@ -470,7 +473,7 @@ public final class StreamDirectory implements Streams {
     @Override
     public Future<Created> adopt(StreamName name, Adoption wanted, Map<Setting, ?> changed) {
         Adoption adoption = inSource(wanted);
-        return changes.run(name, () -> {
+        return nameLocks.run(name, () -> {
             KeeperStream there = find(name);
             if (there == null) {
                 if (sources.has(adoption)) {
@@ -503,10 +506,12 @@ public final class StreamDirectory implements Streams {
     }
 
     @Override
-    public Future<Map<String, Object>> lookAtAdopted(LiveStream stream) {
+    public Future<Map<String, Object>> queryAdopted(LiveStream stream) {
         Adoption adoption = stream.adoption();
         Promise<Map<String, Object>> seen = callers.promise();
-        (adoption == null ? Future.succeededFuture(Map.<String, Object>of()) : sources.look(stream, adoption))
+        (adoption == null
+                        ? Future.succeededFuture(Map.<String, Object>of())
+                        : sources.statusWithGroups(stream, adoption))
                 .onComplete(seen);
         return seen.future();
     }
@@ -628,7 +633,7 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public Future<String> delete(StreamName name) {
-        return changes.run(name, () -> {
+        return nameLocks.run(name, () -> {
             KeeperStream stream = find(name);
             if (stream == null) {
                 return Future.failedFuture(absent(name));
@@ -649,12 +654,14 @@ public final class StreamDirectory implements Streams {
 
     /** Deletes a stream, after collections have copied its events. The caller holds the lock of its name. */
     Future<String> remove(KeeperStream stream) {
-        Copying collections = copying;
+        CollectionHooks collections = copying;
         return collections == null || !collections.isSource(stream)
-                ? remove(stream, sources::left)
+                ? remove(stream, sources::stopAdopting)
                 : stream.life.gate.afterAppends(
                         callers,
-                        () -> collections.beforeDeletion(stream).compose(copied -> remove(stream, sources::left)));
+                        () -> collections
+                                .beforeDeletion(stream)
+                                .compose(copied -> remove(stream, sources::stopAdopting)));
     }
 
     /**
@@ -665,17 +672,19 @@ public final class StreamDirectory implements Streams {
      */
     Future<String> remove(KeeperStream stream, Function<LiveStream, Future<Void>> leave) {
         listed.begin(stream.name());
-        return catalog.bury(stream.entry)
+        return catalog.markDeleted(stream.entry)
                 .compose(marked -> {
-                    if (stream.idling != Idling.NEVER) {
+                    if (stream.idling != IdleState.NEVER) {
                         stream.idling().owner().keepAwake(stream);
                     }
                     awake.remove(stream.name().value());
                     count.remove(stream);
-                    stream.deleted();
+                    stream.markDeleted();
                     tell(stream);
                     remember(stream.name(), stream.newest().ms());
-                    return stream.adoption() == null ? Future.succeededFuture("") : left(stream, leave.apply(stream));
+                    return stream.adoption() == null
+                            ? Future.succeededFuture("")
+                            : leftoversMessage(stream, leave.apply(stream));
                 })
                 .compose(left -> new JournalDirectory(this).follow(stream).map(left))
                 .compose(left -> keepers.close(stream).map(left))
@@ -683,10 +692,10 @@ public final class StreamDirectory implements Streams {
                 .andThen(ended -> listed.end(stream.name()));
     }
 
-    /** See {@link dev.tidemark.stream.TakeIn#startAnew}. */
+    /** See {@link dev.tidemark.stream.AdoptedWriter#startAnew}. */
     Future<LiveStream> startAnew(LiveStream ended) {
         KeeperStream stream = (KeeperStream) ended;
-        return changes.run(stream.name(), () -> {
+        return nameLocks.run(stream.name(), () -> {
             if (find(stream.name()) != stream) {
                 return Future.failedFuture(stream.gone());
             }
@@ -705,7 +714,7 @@ public final class StreamDirectory implements Streams {
                         awake.put(stream.name().value(), fresh);
                         count.addAnyway(stream);
                         stream.isRenewed = true;
-                        stream.deleted();
+                        stream.markDeleted();
                         List.of(stream, fresh, kept).forEach(this::tell);
                         LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
                         return (LiveStream) fresh;
@@ -739,7 +748,7 @@ public final class StreamDirectory implements Streams {
      * Waits for the end of an adoption. Returns a message about anything that remains in the user's Redis; empty if
      * nothing does.
      */
-    private static Future<String> left(KeeperStream stream, Future<Void> ended) {
+    private static Future<String> leftoversMessage(KeeperStream stream, Future<Void> ended) {
         return ended.map("").otherwise(failure -> {
             LOG.warn("{} is deleted; {}", stream.id(), failure.getMessage());
             return String.valueOf(failure.getMessage());

@@ -53,7 +53,7 @@ public final class StreamLife {
      */
     <T> Future<T> guarded(CallerContext callers, Supplier<Future<T>> append) {
         stream.idling().touch();
-        return gate.pass(callers, append);
+        return gate.runAppend(callers, append);
     }
 
     /** The reason why the stream can't be finished; null if it can. */

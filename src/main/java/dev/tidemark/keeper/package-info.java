@@ -19,7 +19,7 @@
  * {@code stripe.StripeOpening}, {@code stripe.LossRules} and {@code stripe.Reconnect} handle starts and lost
  * connections, and {@code IdReservation} keeps ids unique across restarts. {@code Keeper} and {@code KeeperGroup} run
  * the loops. For whole streams, read {@code KeeperStream} and {@code StreamDirectory}, and then {@code IdleStreams} and
- * {@code Lifetimes}. {@code MemoryBudget} and {@code MemoryRelief} bound the memory.
+ * {@code Lifetimes}. The package {@code memory} bounds the memory.
  *
  * <p><b>Invariants.</b> A stripe has one owner. A client gets its acknowledgement only after Redis has stored the
  * events and memory has published them. No id is assigned twice, and entry ids only rise. The frontier never goes back,

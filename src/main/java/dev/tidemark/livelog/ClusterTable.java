@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** The cluster's table of nodes and shard owners, in Redis. */
 public interface ClusterTable {
     /** Writes the line of a node, and returns the whole table, in one script. A null line removes the node. */
-    Future<Rows> beat(String node, @Nullable String line);
+    Future<Rows> heartbeat(String node, @Nullable String line);
 
     /** Assigns a shard to a node under the next epoch, if the shard's epoch is still {@code epoch} (0: no row yet). Returns the resulting row. */
-    Future<Owner> give(int shard, long epoch, String node);
+    Future<Owner> assignShard(int shard, long epoch, String node);
 
     /** Stores the terms that all nodes must agree on, unless they are stored already. Returns the stored text. */
     Future<String> agree(String terms);

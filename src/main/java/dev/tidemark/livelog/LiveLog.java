@@ -98,11 +98,11 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     /** Creates a stream that has an archive already. Its keys look as if all events up to the watermark had been trimmed. */
     Future<Void> createAt(StreamId stream, int stripes, String description, Position watermark);
 
-    /** Recreates the keys of a one-stripe stream after {@link #rest}, as if all events up to the watermark had been trimmed. */
+    /** Recreates the keys of a one-stripe stream after {@link #removeIdleKeys}, as if all events up to the watermark had been trimmed. */
     Future<Void> wake(StreamId stream, String description, Position watermark);
 
     /** Removes the keys of a stream of one stripe, and its copy in the registry. Its events up to the watermark must be archived. */
-    Future<Void> rest(StreamId stream, Position watermark);
+    Future<Void> removeIdleKeys(StreamId stream, Position watermark);
 
     /** Takes a stream out of the registry, and leaves its keys and its seam. */
     Future<Void> leaveRegistry(StreamId stream);
@@ -114,9 +114,9 @@ public interface LiveLog extends LiveLogReader, LiveLogTrimmer, LiveLogAdmin, St
     Future<Map<String, String>> registered();
 
     /** Keeps the tombstone of a stream for the next owners of the prefix. */
-    Future<Void> bury(StreamId stream, String tombstone);
+    Future<Void> storeTombstone(StreamId stream, String tombstone);
 
-    /** The tombstones that {@link #bury} has stored. */
+    /** The tombstones that {@link #storeTombstone} has stored. */
     Future<Collection<String>> tombstones();
 
     Future<Void> dropTombstone(StreamId stream);

@@ -26,7 +26,7 @@ public final class LiveLogException extends RuntimeException {
         REFUSED;
 
         /** True if the failure is a response of Redis, and not a fault of the connection. */
-        public boolean isAnswer() {
+        public boolean isResponse() {
             return this != NOT_SENT && this != UNKNOWN;
         }
 

@@ -52,10 +52,10 @@ public interface SourceLink {
      * @param anchor id of the entry to begin with; null for the first one
      * @return null if there is no such key
      */
-    Future<@Nullable SourceKey> look(String key, @Nullable Position anchor, int count);
+    Future<@Nullable SourceKey> readFull(String key, @Nullable Position anchor, int count);
 
-    /** Like {@link #look}, but cheaper: without the older entry and the consumer groups. */
-    Future<@Nullable SourceKey> glance(String key, Position anchor, int count);
+    /** Like {@link #readFull}, but cheaper: without the older entry and the consumer groups. */
+    Future<@Nullable SourceKey> readBrief(String key, Position anchor, int count);
 
     /** Reads what each consumer group of a key has left to do. Fails if there is no stream with this key. */
     Future<SourceGroups> groups(String key);
@@ -72,7 +72,7 @@ public interface SourceLink {
      * @param pattern as {@code SCAN … MATCH} takes it
      * @param cursor {@code 0} at the beginning
      */
-    Future<Found> scan(String pattern, String cursor);
+    Future<ScanPage> scan(String pattern, String cursor);
 
     /** True if there is a stream with this key. */
     Future<Boolean> isStream(String key);
@@ -84,8 +84,8 @@ public interface SourceLink {
      *
      * @param cursor for the next call; {@code 0} at the end
      */
-    record Found(List<String> keys, String cursor) {
-        public Found {
+    record ScanPage(List<String> keys, String cursor) {
+        public ScanPage {
             keys = List.copyOf(keys);
         }
     }

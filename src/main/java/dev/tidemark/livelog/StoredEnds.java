@@ -33,7 +33,7 @@ public interface StoredEnds {
     Future<Void> replaceVoucher(String expected, String next);
 
     /** Redis's run and replication ids, which change at a restart or failover; empty if Redis doesn't report them. */
-    Future<String> history();
+    Future<String> runIds();
 
     /** The registry's descriptions, by name. */
     Future<Map<String, String>> registered();

@@ -44,7 +44,7 @@ public interface StripeAppender extends LiveLogReader {
      * leaves this stripe without a key. A key without a mark was made by an earlier version or by another program. Such a key gets the mark if it is empty or
      * has the expected entry, and is renamed otherwise. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key is no stream.
      */
-    Future<Displaced> prove(StripeId stripe, Witness witness);
+    Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness);
 
     /** Makes the stripe's key if it isn't there; an existing one is left as it is. */
     Future<Void> create(StripeId stripe);
@@ -73,8 +73,8 @@ public interface StripeAppender extends LiveLogReader {
      *
      * @param ordinal negative if none is known: then any key is accepted
      */
-    record Witness(Position entry, long ordinal) {
-        public static final Witness NONE = new Witness(Position.ZERO, -1);
+    record ExpectedEntry(Position entry, long ordinal) {
+        public static final ExpectedEntry NONE = new ExpectedEntry(Position.ZERO, -1);
     }
 
     /**

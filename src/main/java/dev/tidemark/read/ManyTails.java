@@ -31,14 +31,14 @@ public final class ManyTails {
      * Interval of the timer. A read that outlasts a whole interval stops counting against {@link #READS_MAX}, so that
      * an unreachable shard holds up no other.
      */
-    private static final long BEAT_MS = 250;
+    private static final long TICK_MS = 250;
 
-    private static final int PAGE_BEATS = 20;
+    private static final int PAGE_TICKS = 20;
     /**
      * Age, in timer ticks, at which a read counts as failed when the page's time is up. A younger read is left to the
      * next page.
      */
-    private static final int READ_BEATS = 10;
+    private static final int READ_TICKS = 10;
 
     /**
      * A request for a page of tails.
@@ -69,11 +69,11 @@ public final class ManyTails {
     private final Map<Integer, Integer> underWay = new HashMap<>();
 
     private int begun;
-    private int beats;
+    private int ticks;
     private long pageBytes;
     private long allBytes;
     private boolean isStepDue;
-    private Runnable cancelBeat = () -> {};
+    private Runnable cancelTick = () -> {};
 
     public ManyTails(Reads reads, Query query, ClientMemory memory, EventLoop loop) {
         this.reads = reads;
@@ -88,7 +88,7 @@ public final class ManyTails {
      * reserve memory for the entries that it keeps.
      */
     public Future<List<TailEntry>> read() {
-        cancelBeat = loop.schedule(BEAT_MS, this::beat);
+        cancelTick = loop.schedule(TICK_MS, this::tick);
         stepSoon();
         return held.until(result.future());
     }
@@ -97,10 +97,10 @@ public final class ManyTails {
         return result.future().isComplete();
     }
 
-    private void beat() {
+    private void tick() {
         if (!isOver()) {
-            beats++;
-            cancelBeat = loop.schedule(BEAT_MS, this::beat);
+            ticks++;
+            cancelTick = loop.schedule(TICK_MS, this::tick);
             stepSoon();
         }
     }
@@ -108,7 +108,7 @@ public final class ManyTails {
     private void stepSoon() {
         if (!isStepDue) {
             isStepDue = true;
-            loop.postInTurn(this::step);
+            loop.postSlice(this::step);
         }
     }
 
@@ -120,9 +120,9 @@ public final class ManyTails {
         boolean hasSpare = memory.hasSpare();
         extendPage(hasSpare);
         boolean isStuck = underWay.values().stream().noneMatch(this::isRecent);
-        boolean isEnough = pageBytes >= PAGE_BYTES || beats >= PAGE_BEATS || (!hasSpare && isStuck);
+        boolean isEnough = pageBytes >= PAGE_BYTES || ticks >= PAGE_TICKS || (!hasSpare && isStuck);
         if (page.size() == query.names.size() || (isEnough && !page.isEmpty())) {
-            cancelBeat.run();
+            cancelTick.run();
             result.complete(List.copyOf(page));
             page.clear();
             early.clear();
@@ -139,7 +139,7 @@ public final class ManyTails {
     }
 
     private boolean isRecent(int beat) {
-        return beats - beat < 2;
+        return ticks - beat < 2;
     }
 
     private void extendPage(boolean hasSpare) {
@@ -147,7 +147,7 @@ public final class ManyTails {
             int next = page.size();
             TailEntry entry = early.remove(next);
             if (entry == null) {
-                if (!hasSpare || beats < PAGE_BEATS || beats - underWay.getOrDefault(next, beats) < READ_BEATS) {
+                if (!hasSpare || ticks < PAGE_TICKS || ticks - underWay.getOrDefault(next, ticks) < READ_TICKS) {
                     return;
                 }
                 StreamName name = query.names.get(next);
@@ -163,7 +163,7 @@ public final class ManyTails {
 
     private void peek(int number, long bytesMax) {
         StreamName name = query.names.get(number);
-        underWay.put(number, beats);
+        underWay.put(number, ticks);
         Future.succeededFuture()
                 .compose(now -> query.mayRead.test(name)
                         ? reads.peek(name, query.n, query.view, bytesMax)

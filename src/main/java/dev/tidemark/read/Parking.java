@@ -26,13 +26,13 @@ public final class Parking {
     /** Heap that is reserved for each call, because a call may outlast its subscriptions. */
     private static final int CALL_BYTES = 1 << 10;
 
-    private record Place(StreamName name, Cursor cursor) {}
+    private record ParkedAt(StreamName name, Cursor cursor) {}
 
     final Reads reads;
     final long idleMs;
     final EventLoop loop;
     private final ClientMemory memory;
-    private final Map<Place, Set<Runnable>> waiting = new HashMap<>();
+    private final Map<ParkedAt, Set<Runnable>> waiting = new HashMap<>();
 
     /** @param idleMs time without an event after which a subscription parks */
     public Parking(Reads reads, long idleMs, ClientMemory memory, EventLoop loop) {
@@ -52,7 +52,7 @@ public final class Parking {
      * cancel the wait.
      */
     Runnable park(StreamName name, Cursor cursor, Runnable wake) {
-        Set<Runnable> all = waiting.computeIfAbsent(new Place(name, cursor), place -> {
+        Set<Runnable> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), place -> {
             loop.post(() -> poll(place));
             return new LinkedHashSet<>();
         });
@@ -60,7 +60,7 @@ public final class Parking {
         return () -> all.remove(wake);
     }
 
-    private void poll(Place place) {
+    private void poll(ParkedAt place) {
         Set<Runnable> all = Objects.requireNonNull(waiting.get(place));
         if (all.isEmpty()) {
             waiting.remove(place);

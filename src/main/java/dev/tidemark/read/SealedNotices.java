@@ -31,7 +31,7 @@ public final class SealedNotices {
     }
 
     /** Records that provisional events up to this id were delivered. */
-    public void given(Position provisional) {
+    public void delivered(Position provisional) {
         provisionalMax = Position.max(provisionalMax, provisional);
     }
 
@@ -44,7 +44,7 @@ public final class SealedNotices {
      * Returns true if the subscriber should get a notice of this frontier now, and then records the notice as sent. All
      * events at or below the frontier must have been delivered.
      */
-    public boolean seals(Position frontier) {
+    public boolean takeNoticeIfDue(Position frontier) {
         boolean all = frontier.compareTo(provisionalMax) >= 0;
         boolean enough = all || frontier.ms() - sealedThrough.ms() >= STEP_MS;
         boolean tell = provisionalMax.isAfter(sealedThrough) && frontier.isAfter(sealedThrough) && enough;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One of many subscriptions on a connection. This class wraps an ordinary subscription, and shares the connection with
- * the others through {@link ConnectionTurns}. While the stream has no new events, it <i>parks</i>: it closes the
+ * the others through {@link ConnectionScheduler}. While the stream has no new events, it <i>parks</i>: it closes the
  * ordinary subscription and keeps only the cursor, so that the stream can become idle. The subscriber notices neither.
  *
  * <pre>
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedSubscription implements Subscription, Subscriber {
     /** Number of times that the cursor is checked for progress within {@link Parking#idleMs}. */
-    private static final int LOOKS = 4;
+    private static final int CHECKS = 4;
 
     private enum State {
         QUEUED,
@@ -42,7 +42,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private final StreamName name;
     private final Subscriber subscriber;
     private final BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe;
-    private final ConnectionTurns turns;
+    private final ConnectionScheduler turns;
     private final Parking parking;
 
     private State state = State.QUEUED;
@@ -65,7 +65,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
             SubscribeRequest request,
             Subscriber subscriber,
             BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe,
-            ConnectionTurns turns,
+            ConnectionScheduler turns,
             Parking parking) {
         this.name = name;
         this.request = request;
@@ -88,7 +88,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     // ---- starts
 
-    private void start(Turn turn) {
+    private void start(ReadPermit turn) {
         enter(State.STARTING);
         leave = () -> {
             var unused = turn.end();
@@ -145,13 +145,13 @@ public final class SharedSubscription implements Subscription, Subscriber {
      * checked instead of the deliveries, because events that a filter leaves out also move it.
      */
     private void watch(Cursor seen, int look) {
-        leave = parking.loop.schedule(Math.max(1, parking.idleMs / LOOKS), () -> {
+        leave = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
             if (state != State.RUNNING) {
                 return;
             }
             boolean isStill = isStillAt(seen);
-            watch(cursor(), isStill ? look % LOOKS + 1 : 1);
-            if (isStill && look == LOOKS) {
+            watch(cursor(), isStill ? look % CHECKS + 1 : 1);
+            if (isStill && look == CHECKS) {
                 parking.reads.await(name, seen, 0).onSuccess(quiet -> {
                     if (quiet.seam() != null && isStillAt(seen)) {
                         park(seen, quiet.seam());
@@ -223,7 +223,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     }
 
     @Override
-    public @Nullable Turn turn() {
+    public @Nullable ReadPermit requestRead() {
         return turns.toRead(this, cursor().equals(parkedAt));
     }
 

@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  * it, and passes that to the class for this kind of read.
  */
 public final class StreamReads implements Reads, Audits.Port {
-    private static final long CATCH_UP_LOOK_MS = 20;
-    private static final int CATCH_UP_LOOKS = 100;
+    private static final long CATCH_UP_POLL_MS = 20;
+    private static final int CATCH_UP_POLLS = 100;
 
     /**
      * Most pages of entries that an audit counts in a stripe. The first limit is for a client's request, the second for
@@ -62,9 +62,9 @@ public final class StreamReads implements Reads, Audits.Port {
 
     private static final int AUDIT_PAGES = 40;
 
-    public final ReadFigures figures = new ReadFigures();
+    public final ReadMetrics metrics = new ReadMetrics();
     private final Ports ports;
-    private final ReadPace pace;
+    private final ReadLimits pace;
     private final ClientMemory memory;
     private final SeamRead seams;
     private final LiveTail liveTail;
@@ -106,14 +106,14 @@ public final class StreamReads implements Reads, Audits.Port {
             Clock clock) {}
 
     public StreamReads(Ports ports) {
-        this(ports, ReadPace.DEFAULT);
+        this(ports, ReadLimits.DEFAULT);
     }
 
-    public StreamReads(Ports ports, ReadPace pace) {
+    public StreamReads(Ports ports, ReadLimits pace) {
         this(ports, pace, ClientMemory.unlimited());
     }
 
-    public StreamReads(Ports ports, ReadPace pace, ClientMemory memory) {
+    public StreamReads(Ports ports, ReadLimits pace, ClientMemory memory) {
         this.memory = memory;
         this.ports = ports;
         this.pace = pace;
@@ -124,12 +124,14 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax) {
-        return collectTail(n, bytesMax, room -> with(name, source -> peek(counted(source, room), n, view, bytesMax)));
+        return collectTail(
+                n, bytesMax, room -> useAndRead(name, source -> peek(counted(source, room), n, view, bytesMax)));
     }
 
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return collectTail(n, bytesMax, room -> look(name, source -> peek(counted(source, room), n, view, bytesMax)));
+        return collectTail(
+                n, bytesMax, room -> readWithoutUse(name, source -> peek(counted(source, room), n, view, bytesMax)));
     }
 
     private Future<TailAnswer> collectTail(int n, long bytesMax, Function<Lease, Future<TailAnswer>> read) {
@@ -138,7 +140,7 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private Future<TailAnswer> peek(StreamSource source, int n, View view, long bytesMax) {
-        source.stream().isReadTo(n);
+        source.stream().recordReadDepth(n);
         if (!endsInArchive(source.stream(), source.archive())) {
             return ordinaryTail(source, n, view, bytesMax);
         }
@@ -174,28 +176,28 @@ public final class StreamReads implements Reads, Audits.Port {
      * late.
      */
     private boolean isUpToDate(LiveStream stream) {
-        return stream.isOurs() && stream.isKept(ports.tailTimeoutMs());
+        return stream.isOurs() && stream.areKeepersAlive(ports.tailTimeoutMs());
     }
 
     private Future<TailAnswer> tail(StreamSource source, int n, View view, long bytesMax) {
         if (source.stream().stripes() == 1 || !source.snapshot().isOpen()) {
             Future<TailAnswer> read = TailRead.read(source, n, view, bytesMax);
             // A read that is already complete came from memory. Only a tail from storage is worth caching.
-            return read.isComplete() ? read : read.onSuccess(answer -> remember(source.stream(), answer));
+            return read.isComplete() ? read : read.onSuccess(answer -> cacheTail(source.stream(), answer));
         }
         EventLoop loop = ports.loops().loop();
         return new MergedTail(source, ports.tails(), loop, ports.tailTimeoutMs(), n, view).read(bytesMax);
     }
 
-    private void remember(LiveStream stream, TailAnswer answer) {
+    private void cacheTail(LiveStream stream, TailAnswer answer) {
         if (stream.stripes() == 1 && answer.complete() && !answer.events().isEmpty()) {
-            ports.tails().found(stream, answer.events());
+            ports.tails().cacheTail(stream, answer.events());
         }
     }
 
     @Override
     public Future<Scan> scan(StreamName name, ReadRequest request) {
-        return scan(name, request, CATCH_UP_LOOKS);
+        return scan(name, request, CATCH_UP_POLLS);
     }
 
     /**
@@ -203,7 +205,7 @@ public final class StreamReads implements Reads, Audits.Port {
      * adoption. The read is incomplete if that time isn't enough.
      */
     private Future<Scan> scan(StreamName name, ReadRequest request, int looksLeft) {
-        return with(name, source -> {
+        return useAndRead(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
             boolean catchesUp = behind > 0 || behind < -1;
             if (catchesUp && looksLeft > 0) {
@@ -211,14 +213,14 @@ public final class StreamReads implements Reads, Audits.Port {
                 ports.loops()
                         .loop()
                         .schedule(
-                                CATCH_UP_LOOK_MS,
+                                CATCH_UP_POLL_MS,
                                 () -> scan(name, request, looksLeft - 1).onComplete(later));
                 return later.future();
             }
             String filter = request.filter();
             StreamSource read = filter == null ? source : thinned(source.stream(), Filter.parse(filter));
             if (catchesUp) {
-                read.catchesUp();
+                read.markCatchingUp();
             }
             return RangeRead.start(counted(read), request);
         });
@@ -226,12 +228,12 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
-        return with(name, source -> RangeRead.start(counted(source), range));
+        return useAndRead(name, source -> RangeRead.start(counted(source), range));
     }
 
     @Override
     public Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
-        return look(name, source -> {
+        return readWithoutUse(name, source -> {
             LiveStream stream = source.stream();
             if (source.snapshot().isOpen() || !(wasOpen || stream.isIdle())) {
                 return RangeRead.start(source, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
@@ -245,12 +247,12 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Long> length(StreamName name) {
-        return with(name, LengthRead::read);
+        return useAndRead(name, LengthRead::read);
     }
 
     @Override
     public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
-        return look(name, source -> {
+        return readWithoutUse(name, source -> {
             Position from = after == null
                     ? Position.ZERO
                     : ReadRange.cursor("cursors", after, source.generation()).position();
@@ -263,9 +265,9 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return look(
+        return readWithoutUse(
                 name,
-                source -> new QuietWait(
+                source -> new ParkedWait(
                                 this, source.stream(), after, ports.loops().loop())
                         .run(waitMs));
     }
@@ -316,7 +318,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Event> event(StreamName name, String id) {
-        return with(name, source -> EventRead.read(counted(source), id(source, id)));
+        return useAndRead(name, source -> EventRead.read(counted(source), id(source, id)));
     }
 
     private static Position id(StreamSource source, String text) {
@@ -334,7 +336,7 @@ public final class StreamReads implements Reads, Audits.Port {
      */
     @Override
     public Future<Seam> seam(StreamName name) {
-        return look(
+        return readWithoutUse(
                 name,
                 source -> source.snapshot().isOpen() || source.stream().isIdleAndWhole()
                         ? seams.read(source)
@@ -343,7 +345,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     /** Opens a stream if possible, and returns its current positions. */
     public Future<StreamState> state(StreamName name) {
-        return with(
+        return useAndRead(
                 name,
                 source -> source.open().map(opened -> {
                     // Read the seam before the snapshot, so that the arrival position covers every event up to the
@@ -361,7 +363,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<StreamAudit> audit(StreamName name) {
-        return with(
+        return useAndRead(
                 name,
                 source -> source.open()
                         .compose(opened -> opened
@@ -369,7 +371,7 @@ public final class StreamReads implements Reads, Audits.Port {
                                     source.archive().open();
                                     return source;
                                 })
-                                : Future.failedFuture(source.away()))
+                                : Future.failedFuture(source.unreachable()))
                         .compose(ready -> audit(ready, AUDIT_PAGES_ASKED)));
     }
 
@@ -389,12 +391,12 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<Verification> verify(StreamName name) {
-        return with(name, StreamVerification::start);
+        return useAndRead(name, StreamVerification::start);
     }
 
     @Override
     public Future<StreamCopy> copy(StreamName name, Position after) {
-        return with(name, source -> StreamCopy.begin(source, after));
+        return useAndRead(name, source -> StreamCopy.begin(source, after));
     }
 
     @Override
@@ -417,10 +419,10 @@ public final class StreamReads implements Reads, Audits.Port {
     private Subscription subscribe(
             StreamSource source, SubscribeRequest request, Subscriber subscriber, EventLoop loop) {
         // Don't measure the time to the first events, because they may be appended long after the request.
-        source.countIn(figures, null);
+        source.countIn(metrics, null);
         if (request.slow() != SubscribeRequest.Slow.ARCHIVE) {
             // Such a subscriber counts as slow once its next event has left memory, so keep as many events as allowed.
-            source.stream().isReadTo(Integer.MAX_VALUE);
+            source.stream().recordReadDepth(Integer.MAX_VALUE);
         }
         StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
         loop.post(subscription::start);
@@ -429,7 +431,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     /** Finds the starting point of a subscription that a relay runs, on this node or another. */
     public Future<FoundStart> start(StreamName name, SubscribeRequest request) {
-        return with(
+        return useAndRead(
                 name,
                 source -> SubscriptionStart.find(source, request, pace)
                         .map(start -> new FoundStart(
@@ -480,12 +482,12 @@ public final class StreamReads implements Reads, Audits.Port {
         feeds.stop();
     }
 
-    private <T> Future<T> with(StreamName name, Function<StreamSource, Future<T>> read) {
+    private <T> Future<T> useAndRead(StreamName name, Function<StreamSource, Future<T>> read) {
         return read(name, ports.streams().use(name), read);
     }
 
-    private <T> Future<T> look(StreamName name, Function<StreamSource, Future<T>> read) {
-        return read(name, ports.streams().look(name), read);
+    private <T> Future<T> readWithoutUse(StreamName name, Function<StreamSource, Future<T>> read) {
+        return read(name, ports.streams().lookUp(name), read);
     }
 
     private <T> Future<T> read(
@@ -512,7 +514,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     /** Makes the source record metrics: the events that it reads, and the time to the first ones. */
     private StreamSource counted(StreamSource source) {
-        source.countIn(figures, ports.clock());
+        source.countIn(metrics, ports.clock());
         return source;
     }
 
@@ -541,8 +543,8 @@ public final class StreamReads implements Reads, Audits.Port {
     private StreamSource source(LiveStream stream, Workers workers) {
         StreamSource source =
                 new StreamSource(stream, ports.archives().apply(stream), ports.liveLog(), workers, ports.farWorkers());
-        source.drawOn(memory);
-        source.keepWith(ports.tails(), liveTail, lossIndexes);
+        source.setBudget(memory);
+        source.setCaches(ports.tails(), liveTail, lossIndexes);
         return source;
     }
 }

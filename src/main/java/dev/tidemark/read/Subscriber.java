@@ -58,13 +58,13 @@ public interface Subscriber {
      * Asks for permission to read a page from storage. Returns null if other subscriptions of the connection go first;
      * the session then calls {@link Subscription#drained} later.
      */
-    default @Nullable Turn turn() {
-        return Turn.FREE;
+    default @Nullable ReadPermit requestRead() {
+        return ReadPermit.FREE;
     }
 
     /** A permit to read one page. */
-    interface Turn {
-        Turn FREE = () -> true;
+    interface ReadPermit {
+        ReadPermit FREE = () -> true;
 
         /**
          * Gives the permit back. Returns false if the page came too late, and must be read again when the subscriber is

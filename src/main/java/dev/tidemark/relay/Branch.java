@@ -1,7 +1,7 @@
 package dev.tidemark.relay;
 
-import dev.tidemark.read.ReadPace;
-import dev.tidemark.read.Rounds;
+import dev.tidemark.read.FanOut;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import java.util.HashMap;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The subscribers of a {@link Relay} on one event loop. A round serves all of them from the same state of the relay,
  * and subscribers at the same position share one list of events. Belongs to that loop.
  */
-final class Branch implements Rounds.Work<RelayedSubscription> {
+final class Branch implements FanOut.Work<RelayedSubscription> {
     /**
      * Most batches that are cached during a round. Subscribers that were slow for a moment need other batches than the
      * rest.
@@ -21,22 +21,22 @@ final class Branch implements Rounds.Work<RelayedSubscription> {
 
     final Relay relay;
     final EventLoop loop;
-    final Rounds<RelayedSubscription> rounds;
+    final FanOut<RelayedSubscription> rounds;
 
-    private final ReadPace pace;
+    private final ReadLimits pace;
     /** The batches of this round, by the number of their first parcel. */
     private final Map<Long, Ring.Batch> batches = new HashMap<>();
 
-    private Relay.@Nullable News ofRound;
+    private Relay.@Nullable RelayState ofRound;
 
     /** The number below which all subscribers here were offered all parcels. Any thread reads. */
     private volatile long offered;
 
-    Branch(Relay relay, EventLoop loop, Clock clock, ReadPace pace) {
+    Branch(Relay relay, EventLoop loop, Clock clock, ReadLimits pace) {
         this.relay = relay;
         this.loop = loop;
         this.pace = pace;
-        rounds = new Rounds<>(this, loop, clock, pace.fanOutPerTurn());
+        rounds = new FanOut<>(this, loop, clock, pace.fanOutPerTurn());
     }
 
     /** Asks for a round. Any thread. */
@@ -49,12 +49,12 @@ final class Branch implements Rounds.Work<RelayedSubscription> {
     }
 
     /** The relay's state from which to serve a subscriber; null if the relay hasn't begun. */
-    Relay.@Nullable News news() {
+    Relay.@Nullable RelayState news() {
         return ofRound == null ? relay.news() : ofRound;
     }
 
     /** The next batch for a subscriber, up to the end of {@link #news}; null if its first parcel has left the ring. */
-    Ring.@Nullable Batch batch(Relay.News news, long number) {
+    Ring.@Nullable Batch batch(Relay.RelayState news, long number) {
         Ring.Batch batch = batches.get(number);
         if (batch == null) {
             batch = news.ring().batch(number, news.head().end(), pace);

@@ -27,13 +27,13 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
     /** Either events or a gap, and the cursor after them. */
     record Piece(List<Slice> events, @Nullable Gap gap, Cursor after) {}
 
-    static Parcel of(Places places, Cursor before, ReadPage page, Position earliest) {
+    static Parcel of(CursorRules places, Cursor before, ReadPage page, Position earliest) {
         return of(places, before, page.events(), page.gaps(), page.cursor(), earliest);
     }
 
     /** Puts each gap before the first event above its beginning. */
     private static Parcel of(
-            Places places, Cursor before, List<Slice> events, List<Gap> gaps, Cursor after, Position earliest) {
+            CursorRules places, Cursor before, List<Slice> events, List<Gap> gaps, Cursor after, Position earliest) {
         List<Piece> pieces = new ArrayList<>();
         List<Gap> rising = gaps.stream().sorted(Comparator.comparing(Gap::from)).toList();
         List<Slice> rest = events;
@@ -111,12 +111,15 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
      * The parcel for a subscriber that is already past {@link #before}. Leaves out the events that the subscriber has.
      * The other events get cursors that also cover {@code at}, so that a resume from them repeats nothing.
      */
-    Parcel forReaderAt(Places places, Cursor at) {
+    Parcel forReaderAt(CursorRules places, Cursor at) {
         ChunkBuilder kept = ChunkBuilder.inGivenOrder(at.generation(), 16, 4 << 10);
         List<Gap> gaps = new ArrayList<>();
         for (Piece piece : pieces) {
             if (piece.gap != null) {
-                untold(piece.gap, places.told(before, piece.gap), places.told(at, piece.gap))
+                unreportedPart(
+                                piece.gap,
+                                places.gapsReportedThrough(before, piece.gap),
+                                places.gapsReportedThrough(at, piece.gap))
                         .ifPresent(gaps::add);
             }
             for (Slice slice : piece.events) {
@@ -124,7 +127,7 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
                 for (int i = slice.from(); i < slice.to(); i++) {
                     if (!places.has(at, chunk, i)) {
                         Cursor raised = places.union(chunk.cursor(i), at);
-                        kept.addGiven(chunk, i, raised.bytes(), chunk.provisional(i));
+                        kept.addForReader(chunk, i, raised.bytes(), chunk.provisional(i));
                     }
                 }
             }
@@ -137,8 +140,8 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
      * The part of a gap that a subscriber hasn't got yet. A gap that begins below its page is a loss somewhere among
      * events; such a gap is reported whole, at its end.
      */
-    private static Optional<Gap> untold(Gap gap, Position pageFrom, Position told) {
-        if (Places.isBehind(gap, told)) {
+    private static Optional<Gap> unreportedPart(Gap gap, Position pageFrom, Position told) {
+        if (CursorRules.hasPassed(gap, told)) {
             return Optional.empty();
         }
         boolean begun = gap.from().isBefore(told) && !gap.from().isBefore(pageFrom);

@@ -38,10 +38,10 @@ final class Relay {
      * @param call number of the feed's call that returned the page; 0 before the first
      * @param bounded true if the stream had nothing more
      */
-    record News(Ring ring, Ring.Head head, Seam seam, long call, boolean bounded) {}
+    record RelayState(Ring ring, Ring.Head head, Seam seam, long call, boolean bounded) {}
 
     final Key key;
-    final Places places;
+    final CursorRules places;
     /** Changed under the lock of {@link Relays}. */
     final List<Branch> branches = new CopyOnWriteArrayList<>();
 
@@ -51,7 +51,7 @@ final class Relay {
     private final AtomicBoolean stalled = new AtomicBoolean();
 
     // Written on the relay's loop, read on any.
-    private volatile @Nullable News news;
+    private volatile @Nullable RelayState news;
     private volatile @Nullable Problem problem;
     private volatile boolean reachable = true;
     private volatile long calls;
@@ -65,12 +65,12 @@ final class Relay {
         this.relays = relays;
         this.key = key;
         this.loop = loop;
-        places = new Places(parts);
+        places = new CursorRules(parts);
     }
 
     /** Null until the relay has found the stream's end. */
     @Nullable
-    News news() {
+    RelayState news() {
         return news;
     }
 
@@ -113,16 +113,16 @@ final class Relay {
             Feed opened = relays.upstream.open(start, start.cursor(), key.view);
             Ring ring = new Ring(places, start.cursor(), relays.bytes);
             feed = opened;
-            news = new News(ring, ring.head(), start.seam(), 0, true);
+            news = new RelayState(ring, ring.head(), start.seam(), 0, true);
             reachable = true;
-            tellBranches();
+            notifyBranches();
             loop.post(this::read);
         }
     }
 
     private void read() {
         Feed open = feed;
-        News last = news;
+        RelayState last = news;
         if (ended || open == null || last == null) {
             return;
         }
@@ -153,8 +153,8 @@ final class Relay {
         }
         retryMs = RETRY_MS_MIN;
         reachable = from.isReachable();
-        news = new News(ring, ring.head(), from.seam(), call, page.bounded());
-        tellBranches();
+        news = new RelayState(ring, ring.head(), from.seam(), call, page.bounded());
+        notifyBranches();
         loop.post(this::read);
     }
 
@@ -172,11 +172,11 @@ final class Relay {
             problem = callable ? why : Relays.movedAway();
             relays.forget(this);
             end();
-            tellBranches();
+            notifyBranches();
         }
     }
 
-    private void tellBranches() {
+    private void notifyBranches() {
         branches.forEach(Branch::request);
     }
 
@@ -191,7 +191,7 @@ final class Relay {
 
     /** Called when a branch has offered more parcels, or has left. Any thread. */
     void branchMoved() {
-        News last = news;
+        RelayState last = news;
         if (last != null) {
             last.ring.trim(offered(), relays.ringBytesMax());
         }
@@ -210,7 +210,7 @@ final class Relay {
             return;
         }
         ended = true;
-        News last = news;
+        RelayState last = news;
         if (feed != null && last != null) {
             feed.close();
             last.ring.trim(Long.MAX_VALUE, 0);

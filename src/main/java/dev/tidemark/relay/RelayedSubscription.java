@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes one subscriber through a stream that a {@link Relay} follows. The subscriber is served from the relay's ring whenever
- * the ring has all events that the subscriber lacks, and by an {@link OwnRead} until then.
+ * the ring has all events that the subscriber lacks, and by an {@link CatchUpRead} until then.
  *
  * <pre>
  *  CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
@@ -63,7 +63,7 @@ final class RelayedSubscription implements Subscription {
      */
     private boolean inStep;
 
-    private @Nullable OwnRead own;
+    private @Nullable CatchUpRead own;
     /** True while the subscriber is to begin at the earliest event, and hasn't begun. */
     private boolean fromEarliest;
 
@@ -85,7 +85,7 @@ final class RelayedSubscription implements Subscription {
 
     private void enter(State next) {
         if ((state == State.CATCHING_UP) != (next == State.CATCHING_UP)) {
-            relays.behind.addAndGet(next == State.CATCHING_UP ? 1 : -1);
+            relays.catchingUp.addAndGet(next == State.CATCHING_UP ? 1 : -1);
         }
         state = next;
     }
@@ -150,13 +150,13 @@ final class RelayedSubscription implements Subscription {
         subscriber.hello(start.stream(), at, start.seam());
         Gap gap = start.gap();
         if (gap != null && !isClosed()) {
-            give(gap, start.seam().earliest());
+            deliver(gap, start.seam().earliest());
         }
         if (!start.first().isEmpty() && !isClosed()) {
-            notices.given(SealedNotices.highestProvisional(start.first()));
+            notices.delivered(SealedNotices.highestProvisional(start.first()));
             subscriber.events(start.first());
         }
-        if (latest && takes()) {
+        if (latest && acceptsEvents()) {
             caughtUp();
         }
         runAgain = true;
@@ -176,9 +176,9 @@ final class RelayedSubscription implements Subscription {
             endOwnRead();
             return;
         }
-        Relay.News news = of.branch.news();
+        Relay.RelayState news = of.branch.news();
         if (mark == null && news != null && (own == null || !own.isBusy()) && hasPassedErased(of.start.seam())) {
-            mark = news.ring().placeOf(at);
+            mark = news.ring().markOf(at);
             inStep = false;
         }
         if (mark == null || news == null) {
@@ -201,16 +201,16 @@ final class RelayedSubscription implements Subscription {
                         && (seam.missingMembers().isEmpty() || !at.position().isBefore(seam.frontier())));
     }
 
-    private boolean takes() {
+    private boolean acceptsEvents() {
         return !paused && !isClosed() && subscriber.writable();
     }
 
     private void readAlone(Begun of) {
         if (own == null) {
             Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view());
-            own = new OwnRead(relays, of.branch, feed, this::run);
+            own = new CatchUpRead(relays, of.branch, feed, this::run);
         }
-        OwnRead read = own;
+        CatchUpRead read = own;
         ReadPage page = read.take();
         if (page == null) {
             if (subscriber.writable()) {
@@ -224,7 +224,7 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         fromEarliest &= page.cursor().equals(at);
-        give(Parcel.of(of.branch.relay.places, at, page, read.earliest()));
+        deliver(Parcel.of(of.branch.relay.places, at, page, read.earliest()));
         if (page.bounded()) {
             caughtUp();
         }
@@ -238,7 +238,7 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    private void readRing(Begun of, Relay.News news, Ring.Mark from) {
+    private void readRing(Begun of, Relay.RelayState news, Ring.Mark from) {
         long end = news.head().end();
         if (state == State.FOLLOWING && from.number() < end) {
             boolean tooFar =
@@ -248,9 +248,9 @@ final class RelayedSubscription implements Subscription {
                 return;
             }
         }
-        Places places = of.branch.relay.places;
+        CursorRules places = of.branch.relay.places;
         long next = from.number();
-        while (next < end && takes()) {
+        while (next < end && acceptsEvents()) {
             Ring.Batch batch = of.branch.batch(news, next);
             if (batch == null) {
                 mark = state == State.FOLLOWING ? mark : null;
@@ -260,9 +260,9 @@ final class RelayedSubscription implements Subscription {
             mark = batch.next();
             next = batch.next().number();
             inStep = inStep || places.covers(batch.parcel().before(), at);
-            give(inStep ? batch.parcel() : batch.parcel().forReaderAt(places, at));
+            deliver(inStep ? batch.parcel() : batch.parcel().forReaderAt(places, at));
         }
-        if (state == State.CATCHING_UP && next >= end && hasAllSinceStart(of, news) && takes()) {
+        if (state == State.CATCHING_UP && next >= end && hasAllSinceStart(of, news) && acceptsEvents()) {
             caughtUp();
         }
     }
@@ -271,7 +271,7 @@ final class RelayedSubscription implements Subscription {
      * True if a subscriber at the end of the ring has all events that were stored at its start. The relay may lag a
      * moment.
      */
-    private boolean hasAllSinceStart(Begun of, Relay.News news) {
+    private boolean hasAllSinceStart(Begun of, Relay.RelayState news) {
         Seam then = of.start.seam();
         boolean live = request.view() == View.LIVE;
         Position last = live ? then.tail() : Position.min(then.tail(), then.frontier());
@@ -291,27 +291,27 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    private void give(Parcel parcel) {
-        notices.given(parcel.provisionalMax());
+    private void deliver(Parcel parcel) {
+        notices.delivered(parcel.provisionalMax());
         for (Parcel.Piece piece : parcel.pieces()) {
             at = piece.after();
             Gap gap = piece.gap();
             if (gap == null) {
                 subscriber.events(piece.events());
             } else {
-                give(gap, parcel.earliest());
+                deliver(gap, parcel.earliest());
             }
             if (isClosed()) {
                 return;
             }
         }
         at = parcel.after();
-        if (notices.seals(at.position())) {
+        if (notices.takeNoticeIfDue(at.position())) {
             subscriber.sealed(at.position());
         }
     }
 
-    private void give(Gap gap, Position earliest) {
+    private void deliver(Gap gap, Position earliest) {
         subscriber.gap(gap, earliest);
         if (request.closeOnGap() && gap.reason() != Gap.Reason.SKIPPED) {
             end(ReadProblems.gone(at.generation(), gap.reason(), earliest)
@@ -321,9 +321,9 @@ final class RelayedSubscription implements Subscription {
 
     // ---- slow subscribers
 
-    private void fallBehind(Begun of, Relay.News news) {
+    private void fallBehind(Begun of, Relay.RelayState news) {
         switch (request.slow()) {
-            case ARCHIVE -> goBack();
+            case ARCHIVE -> catchUpAgain();
             case SKIP -> {
                 skipping = !subscriber.writable();
                 if (!skipping) {
@@ -334,20 +334,22 @@ final class RelayedSubscription implements Subscription {
         }
     }
 
-    private void skipTo(Places places, Relay.News news) {
+    private void skipTo(CursorRules places, Relay.RelayState news) {
         Ring.Head head = news.head();
         Position from = at.position();
         at = places.union(head.cursor(), at);
         mark = new Ring.Mark(head.end(), head.events());
         if (head.highest().isAfter(from)) {
-            give(new Gap(from, head.highest(), Gap.Reason.SKIPPED), news.seam().earliest());
+            deliver(
+                    new Gap(from, head.highest(), Gap.Reason.SKIPPED),
+                    news.seam().earliest());
         }
-        if (!isClosed() && notices.seals(at.position())) {
+        if (!isClosed() && notices.takeNoticeIfDue(at.position())) {
             subscriber.sealed(at.position());
         }
     }
 
-    private void goBack() {
+    private void catchUpAgain() {
         mark = null;
         skipping = false;
         runAgain = true;
@@ -381,14 +383,14 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         paused = false;
-        Relay.News news = begun == null ? null : begun.branch.news();
+        Relay.RelayState news = begun == null ? null : begun.branch.news();
         if (state == State.FOLLOWING
                 && !running
                 && news != null
                 && mark != null
                 && mark.number() < news.ring().first()) {
             // The subscriber asked for a pause, so it doesn't count as slow.
-            guarded(this::goBack);
+            guarded(this::catchUpAgain);
         } else {
             run();
         }
@@ -404,7 +406,7 @@ final class RelayedSubscription implements Subscription {
         if (begun == null) {
             return Seam.UNKNOWN;
         }
-        Relay.News news = begun.branch.relay.news();
+        Relay.RelayState news = begun.branch.relay.news();
         return news == null || news.call() < begun.relayCalls ? begun.start.seam() : news.seam();
     }
 

@@ -2,7 +2,7 @@ package dev.tidemark.relay;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
@@ -42,23 +42,23 @@ public final class Relays {
      * @param shards number of the cluster's shards
      * @param callsMax most starts under way at a shard, and most reads of subscribers that their ring can't serve
      */
-    public record Options(long bytesMax, long ringBytesMax, int shards, int callsMax, ReadPace pace) {
+    public record Options(long bytesMax, long ringBytesMax, int shards, int callsMax, ReadLimits pace) {
         /** Divisor of {@code memory.max}: the rings may take one such part. */
         private static final int MEMORY_PART = 8;
 
-        public static Options of(long memoryMax, int shards, ReadPace pace) {
+        public static Options of(long memoryMax, int shards, ReadLimits pace) {
             return new Options(memoryMax / MEMORY_PART, 4 << 20, shards, 8, pace);
         }
     }
 
     final Upstream upstream;
     final Owners owners;
-    final ReadPace pace;
-    final Gates reads;
+    final ReadLimits pace;
+    final CallLimiter reads;
     final ClientMemory memory;
     final AtomicLong bytes;
     final AtomicLong subscriptions = new AtomicLong();
-    final AtomicLong behind = new AtomicLong();
+    final AtomicLong catchingUp = new AtomicLong();
 
     private final Options options;
     private final Starts starts;
@@ -84,8 +84,8 @@ public final class Relays {
         this.loops = loops;
         this.clock = clock;
         pace = options.pace;
-        reads = new Gates(options.shards, options.callsMax);
-        starts = new Starts(upstream, new Gates(options.shards, options.callsMax));
+        reads = new CallLimiter(options.shards, options.callsMax);
+        starts = new Starts(upstream, new CallLimiter(options.shards, options.callsMax));
     }
 
     /** See {@link Reads#subscribe}. */
@@ -179,6 +179,6 @@ public final class Relays {
 
     /** Number of subscriptions that are catching up, from their start or because they fell behind. */
     public long subscriptionsBehind() {
-        return behind.get();
+        return catchingUp.get();
     }
 }

@@ -3,7 +3,7 @@ package dev.tidemark.relay;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadPage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ final class Ring {
 
     private record Slot(Parcel parcel, long eventsBefore, int events, long jsonBytes, long heapBytes) {}
 
-    private final Places places;
+    private final CursorRules places;
     /** The bytes of all rings of the node. */
     private final AtomicLong allBytes;
 
@@ -51,7 +51,7 @@ final class Ring {
     /** The slab of the newest event. Parcels that follow each other often lie in one slab of a keeper, which counts once. */
     private byte @Nullable [] lastSlab;
 
-    Ring(Places places, Cursor start, AtomicLong allBytes) {
+    Ring(CursorRules places, Cursor start, AtomicLong allBytes) {
         this.places = places;
         this.allBytes = allBytes;
         head = new Head(0, 0, start, start.position());
@@ -119,7 +119,7 @@ final class Ring {
      * The newest position from which a reader at this cursor misses nothing; null if the reader needs events that have
      * left the ring.
      */
-    synchronized @Nullable Mark placeOf(Cursor at) {
+    synchronized @Nullable Mark markOf(Cursor at) {
         if (places.covers(at, head.cursor)) {
             return new Mark(head.end, head.events);
         }
@@ -142,7 +142,7 @@ final class Ring {
      * The parcel with a number, joined with those that follow below {@code end} and fit into a batch; null if that
      * parcel has left the ring.
      */
-    synchronized @Nullable Batch batch(long number, long end, ReadPace pace) {
+    synchronized @Nullable Batch batch(long number, long end, ReadLimits pace) {
         if (number < first) {
             return null;
         }

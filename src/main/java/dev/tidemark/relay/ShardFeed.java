@@ -25,7 +25,7 @@ final class ShardFeed implements Feed {
      * Longest wait while something is unreachable. Nothing notifies a waiting call when an archive or the right owner
      * is back.
      */
-    private static final long AWAY_WAIT_MS = 500;
+    private static final long UNREACHABLE_WAIT_MS = 500;
     /** Pause after a response that came at once, but had nothing new. */
     private static final long PAUSE_MS = 20;
 
@@ -52,7 +52,7 @@ final class ShardFeed implements Feed {
         Cursor from = after;
         ReadRequest request = new ReadRequest(
                 from == null ? null : from.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
-        long waitNowMs = reachable && complete ? waitMs : Math.min(waitMs, AWAY_WAIT_MS);
+        long waitNowMs = reachable && complete ? waitMs : Math.min(waitMs, UNREACHABLE_WAIT_MS);
         return shard.page(stream, request, eventsMax, bytesMax, waitNowMs)
                 .onFailure(failure -> reachable = false)
                 .compose(found -> {
@@ -95,7 +95,7 @@ final class ShardFeed implements Feed {
             Gap part = gap.to().isAfter(through)
                     ? gap.within(Position.ZERO, through).orElse(null)
                     : gap;
-            if (part != null && !Places.isBehind(part, from)) {
+            if (part != null && !CursorRules.hasPassed(part, from)) {
                 passed.add(part);
             }
         }

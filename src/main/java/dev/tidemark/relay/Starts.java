@@ -16,11 +16,11 @@ final class Starts {
     private record Key(EventLoop loop, StreamName name, SubscribeRequest request) {}
 
     private final Upstream upstream;
-    private final Gates gates;
+    private final CallLimiter gates;
     /** An entry is changed only on its own loop. */
     private final Map<Key, List<RelayedSubscription>> waiting = new ConcurrentHashMap<>();
 
-    Starts(Upstream upstream, Gates gates) {
+    Starts(Upstream upstream, CallLimiter gates) {
         this.upstream = upstream;
         this.gates = gates;
     }

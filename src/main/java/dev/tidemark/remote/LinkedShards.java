@@ -34,11 +34,11 @@ public final class LinkedShards implements Shards {
     /** Time in which a shard that has left may still respond to a call that can't be repeated. */
     private static final long LEFT_MS = 1_000;
 
-    public final LinkFigures figures = new LinkFigures();
+    public final LinkMetrics metrics = new LinkMetrics();
 
     private final Vertx vertx;
     private final Ports ports;
-    private final ShardPlaces places;
+    private final ShardLocations locations;
     private final Operations operations;
     private final CallerContext callers;
 
@@ -53,7 +53,7 @@ public final class LinkedShards implements Shards {
      * @param holdMs {@code cluster.hold}
      */
     public record Ports(
-            ShardPlaces places,
+            ShardLocations locations,
             Map<Integer, ServedShard> served,
             Dialer dialer,
             long holdMs,
@@ -67,13 +67,13 @@ public final class LinkedShards implements Shards {
     public LinkedShards(Vertx vertx, List<Class<?>> interfaces, Ports ports) {
         this.vertx = vertx;
         this.ports = ports;
-        places = ports.places();
+        locations = ports.locations();
         operations = new Operations(interfaces);
         callers = CallerContext.of(vertx);
         for (Class<?> calls : interfaces) {
             proxies.put(
                     calls,
-                    IntStream.range(0, places.shards())
+                    IntStream.range(0, locations.shards())
                             .mapToObj(shard -> proxy(shard, calls))
                             .toList());
         }
@@ -81,7 +81,7 @@ public final class LinkedShards implements Shards {
 
     @Override
     public int count() {
-        return places.shards();
+        return locations.shards();
     }
 
     @Override
@@ -117,7 +117,7 @@ public final class LinkedShards implements Shards {
                         result::complete,
                         failure -> new ShardCall(
                                         call.shard(),
-                                        beforeAnswer(call),
+                                        storedWithoutResponse(call),
                                         () -> attempt(call),
                                         ports.holdMs(),
                                         loopOf(caller),
@@ -128,7 +128,7 @@ public final class LinkedShards implements Shards {
     }
 
     /** The {@code stored} field to report if a call that could be repeated never gets a response. */
-    private static Problem.Stored beforeAnswer(Frames.Call call) {
+    private static Problem.Stored storedWithoutResponse(Frames.Call call) {
         return call.operation().runsOnce() ? Problem.Stored.NO : Problem.Stored.UNKNOWN;
     }
 
@@ -153,18 +153,18 @@ public final class LinkedShards implements Shards {
      */
     private Future<?> attempt(Frames.Call call) {
         int shard = call.shard();
-        if (places.isHere(shard)) {
-            return here(call);
+        if (locations.isHere(shard)) {
+            return callLocally(call);
         }
         if (closed) {
-            return Future.failedFuture(Problem.unavailable(beforeAnswer(call), "this node stops"));
+            return Future.failedFuture(Problem.unavailable(storedWithoutResponse(call), "this node stops"));
         }
-        String url = places.url(shard);
+        String url = locations.url(shard);
         if (url == null) {
-            String awaited = places.awaited(shard);
+            String awaited = locations.awaited(shard);
             return Future.failedFuture(awaited.isEmpty() ? "it has no owner" : "it waits for " + awaited);
         }
-        if (!places.takesCalls(shard)) {
+        if (!locations.takesCalls(shard)) {
             return Future.failedFuture(Problem.unavailable(
                     Problem.Stored.NO,
                     "shard " + shard + " is on the node " + url
@@ -187,9 +187,9 @@ public final class LinkedShards implements Shards {
     }
 
     private Future<Object> read(byte[] answer, Operation operation) {
-        if (Frames.isAway(answer)) {
-            places.outdated();
-            return Future.failedFuture(ServedShard.AWAY);
+        if (Frames.isNotHere(answer)) {
+            locations.outdated();
+            return Future.failedFuture(ServedShard.NOT_HERE);
         }
         WireIn in = new WireIn(answer);
         try {
@@ -197,7 +197,7 @@ public final class LinkedShards implements Shards {
         } catch (RuntimeException | OutOfMemoryError failure) {
             return Future.failedFuture(ServedShard.problem(failure));
         } finally {
-            figures.payloads.add(in.payloads());
+            metrics.payloads.add(in.payloads());
         }
     }
 
@@ -208,14 +208,14 @@ public final class LinkedShards implements Shards {
         }
         // Nodes come and go, and each may have a new address.
         links.forEach((other, link) -> {
-            if (link.isBroken() || places.isDead(other)) {
+            if (link.isBroken() || locations.isDead(other)) {
                 links.remove(other, link);
                 link.close();
             }
         });
         return links.computeIfAbsent(url, to -> {
             Context own = ((VertxInternal) vertx).createEventLoopContext();
-            OutgoingLink link = new OutgoingLink(own, to, places, figures, ports.clock());
+            OutgoingLink link = new OutgoingLink(own, to, locations, metrics, ports.clock());
             link.dial(ports.dialer());
             return link;
         });
@@ -234,19 +234,19 @@ public final class LinkedShards implements Shards {
      * Calls a shard of this node. A shard refuses some calls before it is known to have left, so a failure counts only
      * if the shard is still here.
      */
-    private Future<?> here(Frames.Call call) {
+    private Future<?> callLocally(Frames.Call call) {
         ServedShard shard = ports.served().get(call.shard());
-        if (shard == null || !places.isHere(call.shard())) {
-            return Future.failedFuture(ServedShard.AWAY);
+        if (shard == null || !locations.isHere(call.shard())) {
+            return Future.failedFuture(ServedShard.NOT_HERE);
         }
         boolean once = call.operation().runsOnce();
         Future<?> called = once
                 ? shard.callOnce(call.operation(), call.arguments(), callers, () -> vertx.timer(LEFT_MS))
                 : shard.call(call.operation(), call.arguments(), callers);
         return called.recover(failure -> Future.failedFuture(
-                failure instanceof ServedShard.Away
-                                || (!places.isHere(call.shard()) && (!once || ServedShard.storedNothing(failure)))
-                        ? ServedShard.AWAY
+                failure instanceof ServedShard.NotHere
+                                || (!locations.isHere(call.shard()) && (!once || ServedShard.storedNothing(failure)))
+                        ? ServedShard.NOT_HERE
                         : ServedShard.problem(failure)));
     }
 
@@ -256,8 +256,9 @@ public final class LinkedShards implements Shards {
      * @param stop cuts the connection when it completes
      * @return completes when the connection has ended
      */
-    public Future<Void> answer(LinkSocket socket, Future<?> stop) {
-        return new IncomingLink(vertx.getOrCreateContext(), socket, operations, this::here, figures, ports.memory())
+    public Future<Void> serve(LinkSocket socket, Future<?> stop) {
+        return new IncomingLink(
+                        vertx.getOrCreateContext(), socket, operations, this::callLocally, metrics, ports.memory())
                 .run(stop);
     }
 }

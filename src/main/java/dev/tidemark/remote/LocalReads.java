@@ -217,7 +217,7 @@ public final class LocalReads implements ShardReads {
         List<String> names = streams.names(prefixes, after, limit);
         // Any other list may lack a stream that the next owner has created.
         boolean isExactMatch = limit == 1 && names.equals(prefixes);
-        Problem doubt = isExactMatch ? null : streams.doubtOfOwner();
+        Problem doubt = isExactMatch ? null : streams.ownershipRefusal();
         return doubt == null ? Future.succeededFuture(names) : Future.failedFuture(doubt);
     }
 

@@ -3,7 +3,7 @@ package dev.tidemark.remote;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.StreamNames;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -57,10 +57,10 @@ public final class RemoteNames implements StreamNames {
     }
 
     /** The names for reads of many streams. Each shard's names are counted separately. */
-    public ManyReads.Names forManyReads(EventLoop.Current loops) {
-        return new ManyReads.Names() {
+    public ManyStreamPorts.Names forManyReads(EventLoop.Current loops) {
+        return new ManyStreamPorts.Names() {
             @Override
-            public Future<ManyReads.Listed> list(List<String> prefixes, String after, int limit) {
+            public Future<ManyStreamPorts.Listed> list(List<String> prefixes, String after, int limit) {
                 return listReachable(prefixes, after, limit, loops.loop());
             }
 
@@ -72,13 +72,14 @@ public final class RemoteNames implements StreamNames {
         };
     }
 
-    private static ManyReads.Names namesOf(ShardReads shard) {
+    private static ManyStreamPorts.Names namesOf(ShardReads shard) {
         return (prefixes, after, limit) ->
-                certainNames(shard, prefixes, after, limit).map(names -> new ManyReads.Listed(names, List.of()));
+                certainNames(shard, prefixes, after, limit).map(names -> new ManyStreamPorts.Listed(names, List.of()));
     }
 
-    /** See {@link ManyReads.Names}. */
-    public Future<ManyReads.Listed> listReachable(List<String> prefixes, String after, int limit, EventLoop loop) {
+    /** See {@link ManyStreamPorts.Names}. */
+    public Future<ManyStreamPorts.Listed> listReachable(
+            List<String> prefixes, String after, int limit, EventLoop loop) {
         List<Future<List<String>>> pages = IntStream.range(0, shards.count())
                 .mapToObj(shard -> certainNames(shards.at(shard, ShardReads.class), prefixes, after, limit))
                 .toList();
@@ -98,7 +99,8 @@ public final class RemoteNames implements StreamNames {
                     missing.add(shard);
                 }
             }
-            return new ManyReads.Listed(names.stream().sorted().limit(limit).toList(), missing);
+            return new ManyStreamPorts.Listed(
+                    names.stream().sorted().limit(limit).toList(), missing);
         });
     }
 

@@ -46,7 +46,7 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<TailAnswer> peek(StreamName name, int n, View view, long bytesMax) {
-        return orOlder(
+        return withFallback(
                 of(name).peek(name, n, view, Math.min(bytesMax, TAIL_BYTES_MAX)), () -> tail(name, n, view, bytesMax));
     }
 
@@ -68,17 +68,17 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view) {
-        return orOlder(
+        return withFallback(
                 of(name).unread(name, after, through, view), () -> Unread.read(this, name, after, through, view));
     }
 
     @Override
     public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return orOlder(of(name).await(name, after, waitMs), () -> Future.succeededFuture(Quiet.NO));
+        return withFallback(of(name).await(name, after, waitMs), () -> Future.succeededFuture(Quiet.NO));
     }
 
     /** Falls back to {@code instead} if the owner's version lacks a call. */
-    private static <T> Future<T> orOlder(Future<T> call, Supplier<Future<T>> instead) {
+    private static <T> Future<T> withFallback(Future<T> call, Supplier<Future<T>> instead) {
         return call.recover(cause -> cause instanceof Problem problem && problem.kind() == Problem.Kind.NOT_IMPLEMENTED
                 ? instead.get()
                 : Future.failedFuture(cause));
@@ -89,7 +89,7 @@ public final class RemoteReads implements Reads {
     public @Nullable Future<Collected> collected(StreamName name, long waitMs) {
         return shards.count() > 1
                 ? null
-                : orOlder(of(name).collected(name, waitMs), () -> Future.succeededFuture(Collected.WHOLE))
+                : withFallback(of(name).collected(name, waitMs), () -> Future.succeededFuture(Collected.WHOLE))
                         .otherwise(failure -> Collected.unknown(String.valueOf(failure.getMessage())));
     }
 

@@ -26,7 +26,7 @@ final class RemoteScan implements Reads.Scan {
     private interface Rest {
         Future<ReadPage> first(int eventsMax, long bytesMax);
 
-        Rest behind(Cursor cursor, int given);
+        Rest after(Cursor cursor, int given);
     }
 
     private RemoteScan(Rest rest, boolean descending, Position end) {
@@ -45,7 +45,7 @@ final class RemoteScan implements Reads.Scan {
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
         return rest.first(eventsMax, Math.min(bytesMax, PAGE_BYTES_MAX)).map(page -> {
-            rest = rest.behind(page.cursor(), Slice.count(page.events()));
+            rest = rest.after(page.cursor(), Slice.count(page.events()));
             return page.end() || page.cursor().position().isBefore(end)
                     ? page
                     : new ReadPage(
@@ -65,7 +65,7 @@ final class RemoteScan implements Reads.Scan {
 
         /** The range after a cursor. Events that are removed during the read are a gap, and don't fail the read. */
         @Override
-        public Rest behind(Cursor cursor, int given) {
+        public Rest after(Cursor cursor, int given) {
             boolean falls = request.descending();
             ReadRequest next = new ReadRequest(
                     falls ? request.after() : cursor.toString(),
@@ -88,7 +88,7 @@ final class RemoteScan implements Reads.Scan {
         }
 
         @Override
-        public Rest behind(Cursor cursor, int given) {
+        public Rest after(Cursor cursor, int given) {
             long limit = less(range.limit(), given);
             PositionRange next = range.descending()
                     ? new PositionRange(range.after(), cursor.position().previous(), limit, true)

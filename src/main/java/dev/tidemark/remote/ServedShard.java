@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServedShard {
     /** The failure of a call whose shard isn't here, or has left before it responded. */
     @SuppressWarnings("StaticAssignmentOfThrowable") // it has no stack trace
-    public static final Away AWAY = new Away();
+    public static final NotHere NOT_HERE = new NotHere();
 
     private final Map<Class<?>, Object> calls;
 
@@ -29,11 +29,11 @@ public final class ServedShard {
 
     private volatile boolean left;
 
-    /** See {@link #AWAY}. */
-    public static final class Away extends RuntimeException {
+    /** See {@link #NOT_HERE}. */
+    public static final class NotHere extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        private Away() {
+        private NotHere() {
             super("its owner has changed", null, false, false);
         }
     }
@@ -59,7 +59,7 @@ public final class ServedShard {
     /** Fails the calls in progress, because a shard that stops may never complete them. */
     public void leave() {
         left = true;
-        open.values().forEach(result -> result.tryFail(AWAY));
+        open.values().forEach(result -> result.tryFail(NOT_HERE));
     }
 
     /** Runs a call. The result comes on the caller's context. */
@@ -77,18 +77,19 @@ public final class ServedShard {
         }
         called.onComplete(done -> {
             open.remove(number);
-            var unused =
-                    done.succeeded() ? result.tryComplete(done.result()) : result.tryFail(left ? AWAY : done.cause());
+            var unused = done.succeeded()
+                    ? result.tryComplete(done.result())
+                    : result.tryFail(left ? NOT_HERE : done.cause());
         });
         if (left) {
             open.remove(number);
-            result.tryFail(AWAY);
+            result.tryFail(NOT_HERE);
         }
         return result.future();
     }
 
     /**
-     * Runs a call that is marked with {@link RunsOnce}. Fails with {@link #AWAY} only if the call had no effect.
+     * Runs a call that is marked with {@link RunsOnce}. Fails with {@link #NOT_HERE} only if the call had no effect.
      *
      * @param patience starts the timer within which a shard that has left may still respond
      */
@@ -99,14 +100,14 @@ public final class ServedShard {
         open.put(number, leaving);
         if (left) {
             open.remove(number);
-            return Future.failedFuture(AWAY);
+            return Future.failedFuture(NOT_HERE);
         }
         Promise<Object> result = callers.promise();
         operation.invoke(own(operation.owner()), arguments).onComplete(done -> {
             open.remove(number);
             var unused = done.succeeded()
                     ? result.tryComplete(done.result())
-                    : result.tryFail(left && storedNothing(done.cause()) ? AWAY : done.cause());
+                    : result.tryFail(left && storedNothing(done.cause()) ? NOT_HERE : done.cause());
         });
         leaving.future()
                 .onFailure(away -> patience.get()

@@ -8,10 +8,10 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandPorts;
 import dev.tidemark.resp.command.Commands;
 import dev.tidemark.resp.command.Keyspace;
-import dev.tidemark.resp.command.PortNotices;
+import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.resp.command.TailWatch;
-import dev.tidemark.resp.command.Writing;
+import dev.tidemark.resp.command.WritePorts;
 import dev.tidemark.resp.connection.Client;
 import dev.tidemark.resp.connection.RespConnection;
 import dev.tidemark.resp.protocol.ErrorReply;
@@ -62,26 +62,26 @@ public final class RespEdge extends VerticleBase {
     public record Parts(
             Reads reads,
             Keyspace keyspace,
-            @Nullable Writing writing,
+            @Nullable WritePorts writing,
             BodyMemory bodies,
             AccessControl access,
             Connections connections,
             ClientLimits limits,
             ScanCursors cursors,
             AtomicInteger blocked,
-            PortNotices notices,
+            PortWarnings notices,
             EventLoop.Current loops,
             Clock clock) {
         public static Parts of(
                 Vertx vertx,
                 Reads reads,
                 Keyspace keyspace,
-                @Nullable Writing writing,
+                @Nullable WritePorts writing,
                 BodyMemory bodies,
                 AccessControl access,
                 Connections connections,
                 ClientLimits limits,
-                PortNotices notices,
+                PortWarnings notices,
                 Clock clock) {
             ScanCursors cursors = new ScanCursors(keyspace.cursorBase());
             return new Parts(

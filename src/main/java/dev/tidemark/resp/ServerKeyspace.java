@@ -39,7 +39,7 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
 
     @Override
     public Future<Boolean> has(StreamName name) {
-        return streams.look(name).map(stream -> stream != null && !stream.isDeleted());
+        return streams.lookUp(name).map(stream -> stream != null && !stream.isDeleted());
     }
 
     @Override

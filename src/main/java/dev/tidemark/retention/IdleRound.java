@@ -21,18 +21,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class IdleRound {
     private static final Logger LOG = LoggerFactory.getLogger(IdleRound.class);
-    private static final long BEAT_MS = 250;
+    private static final long TICK_MS = 250;
     /** Time without use that is enough while the heap is short of room. */
     private static final long CROWDED_MS = 1_000;
     /** Most streams that are becoming idle at a time, and most idle streams that are being opened. */
-    private static final int RESTS_MAX = 512;
+    private static final int IDLING_MAX = 512;
 
     private static final int OPENINGS_MAX = 32;
 
     /** The archives of young streams. Futures complete on the caller's context. */
     public interface Archives {
         /** False if a stream must stay awake for now, whatever a fold would do. */
-        boolean mayRest(KeeperStream stream);
+        boolean mayGoIdle(KeeperStream stream);
 
         /** Opens a stream, folds all its events, and returns the watermark. */
         Future<Position> foldAll(LiveStream stream);
@@ -44,7 +44,7 @@ public final class IdleRound {
         Future<Void> prepare(LiveStream stream, Position lostThrough);
 
         /** True if Redis needn't keep the events that are archived now. */
-        boolean hasForGood(LiveStream stream);
+        boolean isDurable(LiveStream stream);
 
         Position watermark(LiveStream stream);
 
@@ -65,7 +65,7 @@ public final class IdleRound {
     /** The streams in {@link #unused}, and those that are becoming idle. */
     private final Set<KeeperStream> known = new HashSet<>();
 
-    private int resting;
+    private int becomingIdle;
     private int opening;
     private volatile boolean stopped;
 
@@ -93,7 +93,7 @@ public final class IdleRound {
     }
 
     public void start() {
-        loop.schedule(BEAT_MS, () -> {
+        loop.schedule(TICK_MS, () -> {
             if (!stopped) {
                 start();
                 run();
@@ -122,21 +122,24 @@ public final class IdleRound {
                     }));
         }
         long beforeNs = clock.monotonicNs() - (idle.isCrowded() ? Math.min(CROWDED_MS, idleMs) : idleMs) * 1_000_000;
-        while (!stopped && resting < RESTS_MAX && !unused.isEmpty() && unused.getFirst().sinceNs - beforeNs <= 0) {
-            look(unused.removeFirst().stream);
+        while (!stopped
+                && becomingIdle < IDLING_MAX
+                && !unused.isEmpty()
+                && unused.getFirst().sinceNs - beforeNs <= 0) {
+            check(unused.removeFirst().stream);
         }
     }
 
-    private void look(KeeperStream stream) {
+    private void check(KeeperStream stream) {
         if (!stream.idling().mayBecomeIdle() || stream.idling().takeUse() || stream.hasFollowers()) {
             again(stream);
             return;
         }
-        resting++;
+        becomingIdle++;
         Future.succeededFuture()
-                .compose(begun -> rest(stream))
+                .compose(begun -> makeIdle(stream))
                 .onComplete(rests -> loop.post(() -> {
-                    resting--;
+                    becomingIdle--;
                     if (rests.failed()) {
                         LOG.debug(
                                 "{} stays awake: {}", stream.id(), rests.cause().getMessage());
@@ -145,7 +148,7 @@ public final class IdleRound {
                     }
                     again(stream);
                     // Streams become idle in waves, which share their fsyncs and the wake-ups of threads.
-                    if (resting == RESTS_MAX / 4 || resting == 0) {
+                    if (becomingIdle == IDLING_MAX / 4 || becomingIdle == 0) {
                         run();
                     }
                 }));
@@ -159,26 +162,26 @@ public final class IdleRound {
         }
     }
 
-    private Future<Boolean> rest(KeeperStream stream) {
-        if (!archives.mayRest(stream)) {
+    private Future<Boolean> makeIdle(KeeperStream stream) {
+        if (!archives.mayGoIdle(stream)) {
             return Future.succeededFuture(false);
         }
         if (stream.idling().isUnopened()) {
-            return keepers.rest(stream, null, Position.ZERO);
+            return keepers.makeIdle(stream, null, Position.ZERO);
         }
         boolean isFolded = stream.snapshot(0).isOpen() && !stream.newest().isAfter(archives.watermark(stream));
-        if (isFolded && stream.isYoung() && !archives.hasForGood(stream)) {
+        if (isFolded && stream.isYoung() && !archives.isDurable(stream)) {
             return Future.succeededFuture(false);
         }
         // Even a fold without events verifies that the archive is still there.
         return archives.foldAll(stream).compose(folded -> {
             Position lostThrough = stream.losses.atEnd();
-            if (lostThrough.equals(Position.ZERO) && stream.isYoung() && !archives.hasForGood(stream)) {
+            if (lostThrough.equals(Position.ZERO) && stream.isYoung() && !archives.isDurable(stream)) {
                 return Future.succeededFuture(false);
             }
             return archives.prepare(stream, lostThrough)
-                    .compose(prepared -> archives.hasForGood(stream) && archives.mayRest(stream)
-                            ? keepers.rest(stream, folded, lostThrough)
+                    .compose(prepared -> archives.isDurable(stream) && archives.mayGoIdle(stream)
+                            ? keepers.makeIdle(stream, folded, lostThrough)
                             : Future.succeededFuture(false));
         });
     }

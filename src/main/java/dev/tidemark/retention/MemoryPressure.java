@@ -62,7 +62,7 @@ public final class MemoryPressure implements TrimBounds {
          * @param leftBytes bytes until Redis is nearly full; {@link Long#MAX_VALUE} without a limit
          * @param provisionalBytesMax bytes that the provisional events of one stripe may take; {@link Long#MAX_VALUE} if they may stay
          */
-        void looked(long leftBytes, long provisionalBytesMax);
+        void recordCheck(long leftBytes, long provisionalBytesMax);
     }
 
     private long refusals;
@@ -119,7 +119,7 @@ public final class MemoryPressure implements TrimBounds {
      *
      * @param oldest supplies the time of the oldest event that is folded and live, {@link Long#MAX_VALUE} if there is none; asked only under pressure
      */
-    void look(Usage usage, LongSupplier oldest) {
+    void update(Usage usage, LongSupplier oldest) {
         isAwaited = usage.waits() > this.usage.waits();
         this.usage = usage;
         boolean refused = usage.refusals() > refusals;
@@ -134,7 +134,7 @@ public final class MemoryPressure implements TrimBounds {
         if (!on) {
             cutMs = 0;
             trouble = "";
-            room.looked(leftBytes, Long.MAX_VALUE);
+            room.recordCheck(leftBytes, Long.MAX_VALUE);
             return;
         }
         trouble = "Redis is too full: " + (usage.usedBytes() >> 20) + " of " + (usage.maxBytes() >> 20)
@@ -150,6 +150,6 @@ public final class MemoryPressure implements TrimBounds {
             cutMs = Math.max(cutMs, Math.min(nowMs, fromMs + step));
         }
         boolean onlyYoungOnes = oldestMs == Long.MAX_VALUE || nowMs - Math.max(cutMs, oldestMs) < YOUNG_MS;
-        room.looked(leftBytes, urgent || onlyYoungOnes ? leftBytes / PROVISIONAL_PART : Long.MAX_VALUE);
+        room.recordCheck(leftBytes, urgent || onlyYoungOnes ? leftBytes / PROVISIONAL_PART : Long.MAX_VALUE);
     }
 }

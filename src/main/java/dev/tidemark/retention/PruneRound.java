@@ -36,7 +36,7 @@ final class PruneRound {
     private final Clock clock;
     private final TierRules tier;
     private final Function<LiveStream, Future<Long>> overdue;
-    private final Map<StreamId, Look> looks = new HashMap<>();
+    private final Map<StreamId, LastCheck> lastChecks = new HashMap<>();
     private int rounds;
     private boolean running;
 
@@ -45,7 +45,7 @@ final class PruneRound {
      *
      * @param nextMs time of the next check if nothing changes until then, Unix milliseconds
      */
-    private record Look(
+    private record LastCheck(
             LiveStream stream,
             StreamSettings settings,
             Position watermark,
@@ -75,13 +75,13 @@ final class PruneRound {
             return;
         }
         if (++rounds % TIDY_ROUNDS == 0) {
-            looks.values().removeIf(look -> look.stream.isIdle() || look.stream.isDeleted());
+            lastChecks.values().removeIf(look -> look.stream.isIdle() || look.stream.isDeleted());
         }
         Deque<LiveStream> due = new ArrayDeque<>();
         for (LiveStream stream : streams) {
             if (!isLimited(stream) || stream.isIdle() || stream.isDeleted()) {
-                looks.remove(stream.id());
-            } else if (isDue(stream, looks.get(stream.id()))) {
+                lastChecks.remove(stream.id());
+            } else if (isDue(stream, lastChecks.get(stream.id()))) {
                 due.add(stream);
             }
         }
@@ -99,7 +99,7 @@ final class PruneRound {
                 || !stream.archiveCut().equals(ArchiveCut.NONE);
     }
 
-    private boolean isDue(LiveStream stream, @Nullable Look last) {
+    private boolean isDue(LiveStream stream, @Nullable LastCheck last) {
         return last == null
                 || clock.retentionMs() >= last.nextMs
                 || !last.prunable.equals(prunable(stream))
@@ -141,7 +141,7 @@ final class PruneRound {
                 // A file that is old enough already waits for the tier.
                 nextMs = Math.min(nextMs, Math.max(pruned.result().ms() + ageMs + 1, clock.retentionMs() + RETRY_MS));
             }
-            looks.put(stream.id(), new Look(stream, settings, watermark, prunable, cut, nextMs));
+            lastChecks.put(stream.id(), new LastCheck(stream, settings, watermark, prunable, cut, nextMs));
             next(due);
         });
     }

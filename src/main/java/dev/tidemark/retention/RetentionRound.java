@@ -24,21 +24,21 @@ import java.util.Set;
  */
 final class RetentionRound {
     /** Longest time until a stream is checked again, because the wall clock may be set meanwhile. */
-    static final long LOOK_MS_MAX = 30_000;
+    static final long CHECK_MS_MAX = 30_000;
     /** Time until the next check of a stream whose fold has failed, and isn't to be tried again at once. */
-    static final long BACKOFF_LOOK_MS = 200;
+    static final long BACKOFF_CHECK_MS = 200;
 
     /**
      * Time until the next check of a stream whose trim has removed nothing. The fold trims older events in steps, so a live log may stay a little above its
      * window until more events come.
      */
-    static final long IN_VAIN_LOOK_MS = 5_000;
+    static final long IN_VAIN_CHECK_MS = 5_000;
 
     /** Wait for a fold that is due, after which health warns. */
     static final long BEHIND_MS = 20_000;
 
     private final Folds folds;
-    private final RetentionBeat beat;
+    private final FoldSchedule schedule;
     private final Clock clock;
     /** Streams that wait for the fold, the longest first. */
     private final Set<Watch> asked = new LinkedHashSet<>();
@@ -57,9 +57,9 @@ final class RetentionRound {
     private static final class Watch {
         final LiveStream stream;
         /** True if a check of the stream is scheduled, and the time of that check. */
-        boolean hasLook;
+        boolean hasCheck;
 
-        long lookAtNs;
+        long checkAtNs;
         /** True while the stream waits for the fold, and the time when the fold was asked. */
         boolean isAsked;
 
@@ -78,32 +78,33 @@ final class RetentionRound {
     }
 
     /** The scheduled checks, in the order of their times. A check counts only if its watch still has this time. */
-    private final PriorityQueue<Look> order = new PriorityQueue<>(Comparator.comparingLong(Look::atNs));
+    private final PriorityQueue<ScheduledCheck> order =
+            new PriorityQueue<>(Comparator.comparingLong(ScheduledCheck::atNs));
 
-    private record Look(Watch watch, long atNs) {}
+    private record ScheduledCheck(Watch watch, long atNs) {}
 
     /** @param folds completes futures on the round's own thread */
-    RetentionRound(Folds folds, RetentionBeat beat, Clock clock) {
+    RetentionRound(Folds folds, FoldSchedule schedule, Clock clock) {
         this.folds = folds;
-        this.beat = beat;
+        this.schedule = schedule;
         this.clock = clock;
     }
 
     /** Schedules a stream's check for {@code delayMs} from now, replacing any scheduled one. */
-    void lookIn(LiveStream stream, long delayMs) {
-        lookIn(watch(stream), delayMs);
+    void checkIn(LiveStream stream, long delayMs) {
+        checkIn(watch(stream), delayMs);
     }
 
     private Watch watch(LiveStream stream) {
         return watches.computeIfAbsent(stream, Watch::new);
     }
 
-    private void lookIn(Watch watch, long delayMs) {
+    private void checkIn(Watch watch, long delayMs) {
         long atNs = clock.monotonicNs() + delayMs * 1_000_000;
-        if (!watch.hasLook || watch.lookAtNs != atNs) {
-            watch.hasLook = true;
-            watch.lookAtNs = atNs;
-            order.add(new Look(watch, atNs));
+        if (!watch.hasCheck || watch.checkAtNs != atNs) {
+            watch.hasCheck = true;
+            watch.checkAtNs = atNs;
+            order.add(new ScheduledCheck(watch, atNs));
         }
     }
 
@@ -111,10 +112,10 @@ final class RetentionRound {
     private List<Watch> due() {
         List<Watch> due = new ArrayList<>();
         long nowNs = clock.monotonicNs();
-        for (Look next = order.peek(); next != null && next.atNs <= nowNs; next = order.peek()) {
+        for (ScheduledCheck next = order.peek(); next != null && next.atNs <= nowNs; next = order.peek()) {
             order.remove();
-            if (next.watch.hasLook && next.watch.lookAtNs == next.atNs) {
-                next.watch.hasLook = false;
+            if (next.watch.hasCheck && next.watch.checkAtNs == next.atNs) {
+                next.watch.hasCheck = false;
                 due.add(next.watch);
             }
         }
@@ -122,8 +123,8 @@ final class RetentionRound {
     }
 
     /** Number of streams that will be checked, even if nothing changes in them. */
-    int looksAhead() {
-        return (int) watches.values().stream().filter(watch -> watch.hasLook).count();
+    int scheduledChecks() {
+        return (int) watches.values().stream().filter(watch -> watch.hasCheck).count();
     }
 
     /**
@@ -154,20 +155,20 @@ final class RetentionRound {
     }
 
     private void visit(Watch watch, boolean timeHasCome) {
-        look(watch, timeHasCome);
-        if (!watch.hasLook && !watch.isAsked && watch.oldestMs == Long.MAX_VALUE) {
+        check(watch, timeHasCome);
+        if (!watch.hasCheck && !watch.isAsked && watch.oldestMs == Long.MAX_VALUE) {
             watches.remove(watch.stream);
         }
     }
 
-    private void look(Watch watch, boolean timeHasCome) {
+    private void check(Watch watch, boolean timeHasCome) {
         LiveStream stream = watch.stream;
         if (stream.isDeleted() || stream.isIdle()) {
             see(watch, Long.MAX_VALUE);
             return;
         }
         if (watch.isAsked) {
-            if (!watch.isUrgent && beat.foldsAtOnce()) {
+            if (!watch.isUrgent && schedule.foldsAtOnce()) {
                 // Otherwise all later folds would pass this one, for as long as Redis is full.
                 watch.isUrgent = true;
                 var unused = folds.foldAll(stream);
@@ -176,7 +177,7 @@ final class RetentionRound {
         }
         FoldStatus status = folds.status(stream);
         if (clock.monotonicNs() < status.retryAtNs()) {
-            lookIn(watch, BACKOFF_LOOK_MS);
+            checkIn(watch, BACKOFF_CHECK_MS);
             return;
         }
         StreamSnapshot memory = stream.snapshot();
@@ -185,32 +186,32 @@ final class RetentionRound {
         // An append opens only its own stripe, and the fold opens the others.
         boolean closedAndDue = !open && (timeHasCome || memory.tail().isAfter(Position.ZERO));
         long leftMs = leftMs(watch, status);
-        if (closedAndDue || leftMs <= 0 || beat.isDue(stream, status)) {
+        if (closedAndDue || leftMs <= 0 || schedule.isDue(stream, status)) {
             watch.isAsked = true;
             watch.askedNs = clock.monotonicNs();
             asked.add(watch);
             long lastOrdinal = stream.snapshot().lastOrdinal();
-            watch.isUrgent = open && beat.foldsAtOnce();
+            watch.isUrgent = open && schedule.foldsAtOnce();
             Future<?> fold = watch.isUrgent ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {
                 watch.isAsked = false;
                 asked.remove(watch);
-                long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_LOOK_MS : 0;
-                lookIn(watch, ended.succeeded() ? nextMs : BACKOFF_LOOK_MS);
+                long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_CHECK_MS : 0;
+                checkIn(watch, ended.succeeded() ? nextMs : BACKOFF_CHECK_MS);
             });
         } else if (open) {
-            long nextMs = beat.nextLookMs(stream, status);
+            long nextMs = schedule.nextCheckMs(stream, status);
             long inMs = Math.min(leftMs, nextMs == Long.MAX_VALUE ? nextMs : nextMs - clock.wallMs());
             if (inMs < Long.MAX_VALUE) {
-                lookWithin(watch, Math.max(1, Math.min(LOOK_MS_MAX, inMs)));
+                checkWithin(watch, Math.max(1, Math.min(CHECK_MS_MAX, inMs)));
             }
         }
     }
 
     /** Schedules a check, unless an earlier one is scheduled. Otherwise each append to a busy stream would add an entry to {@link #order}. */
-    private void lookWithin(Watch watch, long delayMs) {
-        if (!watch.hasLook || watch.lookAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
-            lookIn(watch, delayMs);
+    private void checkWithin(Watch watch, long delayMs) {
+        if (!watch.hasCheck || watch.checkAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
+            checkIn(watch, delayMs);
         }
     }
 
@@ -221,7 +222,7 @@ final class RetentionRound {
                 && now.firstLive().equals(before.firstLive())
                 && before.archivedOrdinal() == lastOrdinal
                 && stream.snapshot().lastOrdinal() == lastOrdinal
-                && beat.isDue(stream, now);
+                && schedule.isDue(stream, now);
     }
 
     /**
@@ -229,10 +230,10 @@ final class RetentionRound {
      * there is none.
      */
     private long leftMs(Watch watch, FoldStatus status) {
-        see(watch, beat.oldestSealedMs(watch.stream, status));
+        see(watch, schedule.oldestSealedMs(watch.stream, status));
         return watch.oldestMs == Long.MAX_VALUE
                 ? Long.MAX_VALUE
-                : beat.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
+                : schedule.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
     }
 
     private void see(Watch watch, long oldestMs) {

@@ -5,7 +5,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.StreamVisits;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Folds;
@@ -24,22 +24,22 @@ import java.util.function.Supplier;
  * itself.
  */
 public final class RetentionVerticle extends VerticleBase implements FoldRequests {
-    private static final long BEAT_MS = 100;
+    private static final long TICK_MS = 100;
     /** The tick interval while nothing changes and nothing is due, so that a server without load is seldom woken. New work is seen that much later. */
-    private static final long BEAT_MS_MAX = 250;
+    private static final long TICK_MS_MAX = 250;
     /** The tick interval if trims wait for the tier. A live log is far above its window then anyway, and each trim is a write to Redis. */
-    private static final long BEAT_MS_TIER = 500;
+    private static final long TICK_MS_TIER = 500;
     /** Interval at which Redis is asked how full it is. */
-    private static final long MEMORY_LOOK_MS = 500;
+    private static final long MEMORY_POLL_MS = 500;
     /** The interval of that poll while Redis has no memory limit, and so is never full. */
-    private static final long MEMORY_LOOK_MS_UNLIMITED = 2_000;
+    private static final long MEMORY_POLL_MS_UNLIMITED = 2_000;
     /** Interval at which archives that may hold too much are checked. */
     private static final long PRUNE_MS = 2_000;
     /** Number of closed streams that one check opens in order to trim them. */
-    private static final int CLOSED_A_LOOK = 8;
+    private static final int CLOSED_PER_CHECK = 8;
 
     /** Pause before changes are collected again, for each stream that had one. So thousands of busy streams aren't checked at every tick. */
-    private static final long CHANGE_LOOK_NS = 500_000;
+    private static final long CHANGE_CHECK_NS = 500_000;
 
     private static final long CHANGES_NS_MAX = 2_000_000_000;
 
@@ -48,7 +48,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     private final StreamVisits archives;
     private final StreamVisits liveLogs;
     private final Folds folds;
-    private final RetentionBeat beat;
+    private final FoldSchedule schedule;
     private final RetentionRound round;
     private final PruneRound prunes;
     private final MemoryPressure pressure;
@@ -85,21 +85,21 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         this.trimmable = tier.trimmable();
         this.redisMemory = redisMemory;
         this.foldsAtOnce = () -> pressure.isOn() || endangered.getAsBoolean();
-        beat = new RetentionBeat(
+        schedule = new FoldSchedule(
                 pressure,
                 trimmable,
                 clock,
                 foldLagMsMax,
                 foldsAtOnce,
                 () -> streams.view().size());
-        this.round = new RetentionRound(folds, beat, clock);
+        this.round = new RetentionRound(folds, schedule, clock);
         this.prunes = new PruneRound(folds, tier, overdue, clock);
     }
 
     @Override
     public Future<?> start() {
-        beatIn(BEAT_MS);
-        Beats.next(context, MEMORY_LOOK_MS, this::lookAtMemory);
+        tickIn(TICK_MS);
+        AlignedTimers.next(context, MEMORY_POLL_MS, this::pollMemory);
         streams.watchStorage(archives::changed);
         vertx.setPeriodic(PRUNE_MS, timer -> {
             if (prunes.isReady()) {
@@ -109,13 +109,13 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
         return Future.succeededFuture();
     }
 
-    private void beatIn(long ms) {
-        Beats.next(context, ms, () -> {
+    private void tickIn(long ms) {
+        AlignedTimers.next(context, ms, () -> {
             boolean hasWork = false;
             try {
                 hasWork = round.run(takeChanged()) || changesAtNs - clock.monotonicNs() > 0;
             } finally {
-                beatIn(beatMs(hasWork));
+                tickIn(tickMs(hasWork));
             }
         });
     }
@@ -126,29 +126,29 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
             return List.of();
         }
         List<LiveStream> changed = streams.takeChanged();
-        changesAtNs = nowNs + Math.min(CHANGES_NS_MAX, changed.size() * CHANGE_LOOK_NS);
+        changesAtNs = nowNs + Math.min(CHANGES_NS_MAX, changed.size() * CHANGE_CHECK_NS);
         return changed;
     }
 
-    private long beatMs(boolean hasWork) {
+    private long tickMs(boolean hasWork) {
         if (!trimmable.equals(SafeMark.NOT_NEEDED) && !foldsAtOnce.getAsBoolean()) {
-            return BEAT_MS_TIER;
+            return TICK_MS_TIER;
         }
-        return hasWork ? BEAT_MS : BEAT_MS_MAX;
+        return hasWork ? TICK_MS : TICK_MS_MAX;
     }
 
-    private void lookAtMemory() {
+    private void pollMemory() {
         redisMemory.get().onComplete(answered -> {
             if (answered.succeeded()) {
-                pressure.look(answered.result(), this::oldestFoldedMs);
+                pressure.update(answered.result(), this::oldestFoldedMs);
             }
             boolean isPressed = pressure.trimsEarly() || foldsAtOnce.getAsBoolean();
             if (isPressed) {
-                lookAtUnchanged();
+                checkUnchanged();
             }
             boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !isPressed;
-            long pauseMs = answered.succeeded() && pressure.isAwaited ? BEAT_MS : MEMORY_LOOK_MS;
-            Beats.next(context, calm ? MEMORY_LOOK_MS_UNLIMITED : pauseMs, this::lookAtMemory);
+            long pauseMs = answered.succeeded() && pressure.isAwaited ? TICK_MS : MEMORY_POLL_MS;
+            AlignedTimers.next(context, calm ? MEMORY_POLL_MS_UNLIMITED : pauseMs, this::pollMemory);
         });
     }
 
@@ -167,14 +167,14 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     }
 
     /** Checks streams that haven't changed, because the bounds of a full Redis move for all streams. The tick checks those with new events. */
-    private void lookAtUnchanged() {
+    private void checkUnchanged() {
         int closed = 0;
         List<LiveStream> open = new ArrayList<>();
         for (LiveStream stream : liveLogs.next()) {
             if (stream.snapshot(0).isOpen()) {
                 open.add(stream);
-            } else if (pressure.trimsEarly() && closed++ < CLOSED_A_LOOK) {
-                round.lookIn(stream, 0);
+            } else if (pressure.trimsEarly() && closed++ < CLOSED_PER_CHECK) {
+                round.checkIn(stream, 0);
             }
         }
         round.run(open);
@@ -182,7 +182,7 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
 
     /** Makes folds due earlier by the time that they wait for a shared fsync. Any thread. */
     public void foldEarlierBy(long ms) {
-        beat.forceMs = ms;
+        schedule.forceMs = ms;
     }
 
     /** A warning if folds are far behind; empty otherwise. Any thread. */
@@ -191,14 +191,14 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     }
 
     /** Checks a stream after a delay. A closed stream is then opened, folded and trimmed. Any thread. */
-    public void lookIn(LiveStream stream, long delayMs) {
-        context.runOnContext(nothing -> round.lookIn(stream, delayMs));
+    public void checkIn(LiveStream stream, long delayMs) {
+        context.runOnContext(nothing -> round.checkIn(stream, delayMs));
     }
 
     /** Trims the events that only waited for the tier. Call this when the safe mark has moved. Any thread. */
     public void copied(LiveStream stream) {
         if (!folds.status(stream).firstLive().equals(Position.ZERO)) {
-            lookIn(stream, 0);
+            checkIn(stream, 0);
         }
     }
 

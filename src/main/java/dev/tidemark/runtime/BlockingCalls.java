@@ -3,7 +3,7 @@ package dev.tidemark.runtime;
 import io.vertx.core.Context;
 import org.slf4j.LoggerFactory;
 
-/** Finds calls that would block an event loop, however fast the disk is, if assertions are on for this class. Each is one of the {@link Points}. */
+/** Finds calls that would block an event loop, however fast the disk is, if assertions are on for this class. Each is one of the {@link YieldPoints}. */
 public final class BlockingCalls {
     private static final boolean CHECKED = BlockingCalls.class.desiredAssertionStatus();
 
@@ -15,6 +15,6 @@ public final class BlockingCalls {
             LoggerFactory.getLogger(BlockingCalls.class)
                     .error("a blocking call on an event loop", new IllegalStateException("called here"));
         }
-        Points.pass();
+        YieldPoints.pass();
     }
 }

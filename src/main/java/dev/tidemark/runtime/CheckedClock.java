@@ -65,7 +65,7 @@ public final class CheckedClock implements Clock {
         long upMs = upMs();
         long ahead = machineMs - upMs - offsetMs;
         boolean runsOn = believed && ahead <= DRIFT_MS && ahead >= -DRIFT_MS && isPossible(machineMs);
-        return runsOn ? machineMs : look(machineMs, upMs);
+        return runsOn ? machineMs : checkJump(machineMs, upMs);
     }
 
     private long upMs() {
@@ -76,7 +76,7 @@ public final class CheckedClock implements Clock {
         return ms >= FIRST_MS && ms < END_MS;
     }
 
-    private synchronized long look(long machineMs, long upMs) {
+    private synchronized long checkJump(long machineMs, long upMs) {
         believed = isPossible(machineMs) && isBelieved(machineMs - upMs, upMs);
         if (believed) {
             believe(machineMs - upMs, upMs);

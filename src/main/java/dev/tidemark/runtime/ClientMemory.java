@@ -87,7 +87,8 @@ public final class ClientMemory {
     private long refusals;
     private long refusedNs;
 
-    private record Waiter(Lease lease, long bytes, long keptBytes, long sinceNs, EventLoop loop, Promise<Void> turn) {}
+    private record Waiter(
+            Lease lease, long bytes, long keptBytes, long sinceNs, EventLoop loop, Promise<Void> granted) {}
 
     /**
      * A demand for room.
@@ -216,7 +217,7 @@ public final class ClientMemory {
                 ? () -> {}
                 : waiter.loop.schedule(WAIT_MS_MAX, () -> {
                     if (giveUp(waiter)) {
-                        waiter.turn.fail(refusal(demand.use));
+                        waiter.granted.fail(refusal(demand.use));
                     }
                 });
         synchronized (this) {
@@ -224,7 +225,7 @@ public final class ClientMemory {
             parked += waiter.keptBytes;
             grant();
         }
-        return waiter.turn.future().onSuccess(turn -> cancel.run());
+        return waiter.granted.future().onSuccess(turn -> cancel.run());
     }
 
     private synchronized boolean giveUp(Waiter waiter) {
@@ -307,7 +308,7 @@ public final class ClientMemory {
                 all.remove();
                 parked -= next.keptBytes;
                 set(next.lease, next.bytes);
-                next.loop.post(next.turn::complete);
+                next.loop.post(next.granted::complete);
             } else {
                 blocked |= inLine;
             }
@@ -335,7 +336,7 @@ public final class ClientMemory {
     }
 
     /** True if requests suffer from the shortage, so that clients that have stopped reading must be disconnected. */
-    public synchronized boolean isWanted() {
+    public synchronized boolean isUnderPressure() {
         long nowNs = clock.monotonicNs();
         return isOverdrawn()
                 || (refusals > 0 && nowNs - refusedNs < WANTED_NS)

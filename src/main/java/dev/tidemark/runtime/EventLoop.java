@@ -7,7 +7,7 @@ public interface EventLoop {
     void post(Runnable task);
 
     /** Posts a step of long work. The loop polls its sockets before the step. */
-    default void postInTurn(Runnable task) {
+    default void postSlice(Runnable task) {
         post(task);
     }
 

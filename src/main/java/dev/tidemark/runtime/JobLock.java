@@ -4,7 +4,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reentrant lock that workers keep during I/O. A simulation can hold a job at {@link Points} while the job has such a lock. It can't do so inside
+ * A reentrant lock that workers keep during I/O. A simulation can hold a job at {@link YieldPoints} while the job has such a lock. It can't do so inside
  * {@code synchronized}, because the JVM would then decide which thread continues.
  */
 public final class JobLock {
@@ -35,7 +35,7 @@ public final class JobLock {
     }
 
     public void lock() {
-        if (Thread.currentThread() instanceof Points.Observer observer) {
+        if (Thread.currentThread() instanceof YieldPoints.Observer observer) {
             observer.needs(this);
         }
         lock.lock();
@@ -43,7 +43,7 @@ public final class JobLock {
 
     public void unlock() {
         lock.unlock();
-        Points.pass();
+        YieldPoints.pass();
     }
 
     /** Null if the lock is free. */

@@ -25,7 +25,7 @@ public final class ReadLane {
     private long used;
     private long successes;
 
-    private record Waiter(long bytes, EventLoop loop, Promise<Void> turn) {}
+    private record Waiter(long bytes, EventLoop loop, Promise<Void> granted) {}
 
     /** @param remote true if waiting reads fail while the storage hangs, which frees what their requests have reserved */
     ReadLane(long bytesMax, boolean remote, EventLoop.Current loops) {
@@ -62,20 +62,20 @@ public final class ReadLane {
         if (remote) {
             watch(waiter, hanging);
         }
-        return waiter.turn.future();
+        return waiter.granted.future();
     }
 
     private synchronized void watch(Waiter waiter, Supplier<Throwable> hanging) {
         long before = successes;
-        Runnable cancel = waiter.loop.schedule(HANGS_MS, () -> look(waiter, before, hanging));
-        waiter.turn.future().onSuccess(mine -> cancel.run());
+        Runnable cancel = waiter.loop.schedule(HANGS_MS, () -> checkHanging(waiter, before, hanging));
+        waiter.granted.future().onSuccess(mine -> cancel.run());
     }
 
-    private synchronized void look(Waiter waiter, long successesBefore, Supplier<Throwable> hanging) {
+    private synchronized void checkHanging(Waiter waiter, long successesBefore, Supplier<Throwable> hanging) {
         if (successes != successesBefore && waiters.contains(waiter)) {
             watch(waiter, hanging);
         } else if (waiters.remove(waiter)) {
-            waiter.loop.post(() -> waiter.turn.fail(hanging.get()));
+            waiter.loop.post(() -> waiter.granted.fail(hanging.get()));
             leave(0, false);
         }
     }
@@ -90,7 +90,7 @@ public final class ReadLane {
             }
             all.remove();
             used += next.bytes;
-            next.loop.post(next.turn::complete);
+            next.loop.post(next.granted::complete);
         }
     }
 

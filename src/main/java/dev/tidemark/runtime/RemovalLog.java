@@ -110,7 +110,7 @@ public final class RemovalLog {
     }
 
     /** Writes the lines that are due. Call it about once a second. */
-    public synchronized void beat() {
+    public synchronized void tick() {
         long nowNs = clock.monotonicNs();
         for (Kind kind : Kind.values()) {
             Sum sum = sums.get(kind);

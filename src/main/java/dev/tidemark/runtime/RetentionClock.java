@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A start or a jump beyond {@code retention_max_pause} stays in doubt until the clock or that setting is corrected.
  * </ul>
  *
- * <p>The next owner gets the time that was believed, so a restart ends no doubt. Any thread, and one for {@link #beat}.
+ * <p>The next owner gets the time that was believed, so a restart ends no doubt. Any thread, and one for {@link #tick}.
  */
 public final class RetentionClock implements Clock {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClock.class);
@@ -86,7 +86,7 @@ public final class RetentionClock implements Clock {
     }
 
     /** Follows the clock, and logs the start and end of a doubt. Call it about once a second, from when the shard serves. */
-    public void beat() {
+    public void tick() {
         if (!trouble().isEmpty()) {
             return;
         }

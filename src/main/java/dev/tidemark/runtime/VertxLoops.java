@@ -33,9 +33,9 @@ public final class VertxLoops implements EventLoop.Current {
      * Runs a step of long work on the context's event loop, in time slices shared with all other such work. The loop polls its sockets before each step.
      * Ordinary queued tasks all run before that poll, for up to 100 ms, and would keep all clients waiting.
      */
-    public static void inTurn(Context context, Runnable step) {
+    public static void runSlice(Context context, Runnable step) {
         ContextInternal there = (ContextInternal) context;
-        LoopTurns.add(there.nettyEventLoop(), () -> there.dispatch(v -> step.run()));
+        TimeSlicer.add(there.nettyEventLoop(), () -> there.dispatch(v -> step.run()));
     }
 
     /** The event loop of a context. Tasks run in the order in which they were posted, from whichever thread. */
@@ -53,8 +53,8 @@ public final class VertxLoops implements EventLoop.Current {
             }
 
             @Override
-            public void postInTurn(Runnable task) {
-                context.runOnContext(here -> inTurn(context, task));
+            public void postSlice(Runnable task) {
+                context.runOnContext(here -> runSlice(context, task));
             }
         };
     }
@@ -68,7 +68,7 @@ public final class VertxLoops implements EventLoop.Current {
                 if (!thread.inEventLoop()) {
                     context.runOnContext(v -> task.run());
                 } else {
-                    inTurn(context, task);
+                    runSlice(context, task);
                 }
             }
 

@@ -76,7 +76,7 @@ public final class Buckets {
      * Marks the buckets as incomplete that lie above one position and up to another. The positions may lie outside the
      * range.
      */
-    void lack(Position after, Position through) {
+    void markIncomplete(Position after, Position through) {
         long firstMs = Math.max(fromMs, after.next().ms());
         long lastMs = Math.min(toMs - 1, Math.max(through.ms(), after.next().ms()));
         for (int i = indexOf(firstMs); firstMs <= lastMs && i <= indexOf(lastMs); i++) {

@@ -33,7 +33,7 @@ final class FilteredScan implements Reads.Scan {
 
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax) {
-        return thinned.next(eventsMax, Math.min(bytesMax, Search.TURN_BYTES)).map(this::matches);
+        return thinned.next(eventsMax, Math.min(bytesMax, Search.SLICE_BYTES)).map(this::matches);
     }
 
     @Override
@@ -49,7 +49,7 @@ final class FilteredScan implements Reads.Scan {
     private ReadPage matches(ReadPage looked) {
         ReadPage page = looked.keeping(sieve.keep(looked.events()), sieve.takeIncomparable());
         int count = Slice.count(page.events());
-        search.figures().count(count + page.skipped().events(), Math.min(count, limit));
+        search.metrics().count(count + page.skipped().events(), Math.min(count, limit));
         search.client().skipped(page.skipped().bytes());
         if (count < limit) {
             limit -= count;

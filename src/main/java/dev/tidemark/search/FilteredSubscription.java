@@ -102,7 +102,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
 
     @Override
     public void events(List<Slice> events) {
-        List<Slice> kept = sieve.keep(events, search.figures());
+        List<Slice> kept = sieve.keep(events, search.metrics());
         List<Slice> given = older == null ? kept : without(older, kept);
         if (!given.isEmpty()) {
             subscriber.events(given);
@@ -163,8 +163,8 @@ final class FilteredSubscription implements Subscription, Subscriber {
     }
 
     @Override
-    public @Nullable Turn turn() {
-        return subscriber.turn();
+    public @Nullable ReadPermit requestRead() {
+        return subscriber.requestRead();
     }
 
     // ---- calls from the subscriber

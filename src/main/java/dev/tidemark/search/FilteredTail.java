@@ -70,7 +70,7 @@ final class FilteredTail {
             Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
             ReadRequest above =
                     new ReadRequest(settled.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
-            return pages(above).compose(top -> below(settled).map(next -> answer(end, top.cursor(), next)));
+            return pages(above).compose(top -> below(settled).map(next -> buildResult(end, top.cursor(), next)));
         });
     }
 
@@ -117,15 +117,16 @@ final class FilteredTail {
 
     /** @param descending false for the events that aren't final: all must be seen, because they come in any order */
     private void pull(Reads.Scan scan, boolean descending, Promise<ReadPage> last) {
-        if (!search.client().isThere()) {
+        if (!search.client().isConnected()) {
             last.fail(new Problem(Problem.Kind.UNAVAILABLE, "the client of the search has gone"));
             return;
         }
         Future.succeededFuture()
                 .compose(begun -> {
-                    room.need(keptBytes + search.memory().pageBytes(Search.TURN_BYTES, scan.members()));
+                    room.need(keptBytes + search.memory().pageBytes(Search.SLICE_BYTES, scan.members()));
                     return scan.next(
-                            Search.TURN_EVENTS, descending ? Math.max(1, bytesMax - searchedBytes) : Search.TURN_BYTES);
+                            Search.SLICE_EVENTS,
+                            descending ? Math.max(1, bytesMax - searchedBytes) : Search.SLICE_BYTES);
                 })
                 .onFailure(last::fail)
                 .onSuccess(page -> search.client().later(() -> {
@@ -172,7 +173,7 @@ final class FilteredTail {
         full &= found.size() < n;
     }
 
-    private FoundTail answer(TailAnswer end, Cursor cursor, @Nullable Cursor next) {
+    private FoundTail buildResult(TailAnswer end, Cursor cursor, @Nullable Cursor next) {
         // Gaps below the oldest match hide none of the newest, once there are enough.
         Position lowest = found.size() == n || full ? found.firstKey().previous() : Position.ZERO;
         List<Gap> met = gaps.stream()
@@ -182,7 +183,12 @@ final class FilteredTail {
         boolean whole = complete && next == null && met.isEmpty();
         return new FoundTail(
                 new TailAnswer(
-                        end.stream(), given(cursor, end.cursor().position()), whole, end.behind(), cursor, end.seam()),
+                        end.stream(),
+                        withCursors(cursor, end.cursor().position()),
+                        whole,
+                        end.behind(),
+                        cursor,
+                        end.seam()),
                 met,
                 // A client that continued from there would consider the result complete.
                 complete ? next : null,
@@ -196,12 +202,12 @@ final class FilteredTail {
      * replaced. A cursor that can't name its event's position names a lower one: a reader that continues there gets
      * some events again, and misses none.
      */
-    private List<Slice> given(Cursor end, Position settled) {
+    private List<Slice> withCursors(Cursor end, Position settled) {
         List<Slice> events = new ArrayList<>(found.headMap(settled, true).values());
         ChunkBuilder above = ChunkBuilder.inGivenOrder(end.generation(), 0, 0);
         found.tailMap(settled, false).forEach((id, event) -> {
             Cursor cursor = new Cursor(end.generation(), Position.min(id, end.position()));
-            above.addGiven(event.chunk(), event.from(), cursor.bytes(), id.isAfter(end.position()));
+            above.addForReader(event.chunk(), event.from(), cursor.bytes(), id.isAfter(end.position()));
         });
         if (!above.isEmpty()) {
             events.add(above.view().slice());

@@ -19,11 +19,11 @@ import java.util.function.Consumer;
  * cursors, order or gaps. A cursor shows how far the stream was searched. Used on the client's event loop.
  */
 public record Search(
-        Reads reads, StreamName name, Filter filter, Client client, SearchFigures figures, ClientMemory memory) {
+        Reads reads, StreamName name, Filter filter, Client client, SearchMetrics metrics, ClientMemory memory) {
     /** Most bytes of JSON that are filtered in one time slice of an event loop, besides one event. */
-    static final int TURN_BYTES = 256 << 10;
+    static final int SLICE_BYTES = 256 << 10;
 
-    static final int TURN_EVENTS = 8_192;
+    static final int SLICE_EVENTS = 8_192;
 
     /** The client that waits for the result. */
     public interface Client {
@@ -31,7 +31,7 @@ public record Search(
         void later(Runnable step);
 
         /** False once nobody would get the result. */
-        boolean isThere();
+        boolean isConnected();
 
         /** Counts bytes that were searched and not sent. */
         void skipped(long bytes);
@@ -52,7 +52,7 @@ public record Search(
      * @param bytesMax bytes of JSON after which the search of final events stops
      */
     public Future<FoundTail> tail(int n, View view, long bytesMax) {
-        long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TURN_BYTES);
+        long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(SLICE_BYTES);
         return memory.collect(
                 MemoryUse.TAILS, mostBytes, room -> new FilteredTail(this, n, view, bytesMax, room).read());
     }

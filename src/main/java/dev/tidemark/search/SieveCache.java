@@ -29,7 +29,7 @@ public final class SieveCache {
         }
 
         @SuppressWarnings("ReferenceEquality") // Subscriber.events promises the same object
-        List<Slice> keep(List<Slice> events, SearchFigures figures) {
+        List<Slice> keep(List<Slice> events, SearchMetrics figures) {
             if (events != searched) {
                 searched = events;
                 kept = sieve.keep(events);

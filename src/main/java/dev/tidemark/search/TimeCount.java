@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Events after the newest final one are read one by one, because provisional events come in no order of time.
  *   <li>Each bucket is read from both ends, with a <em>probe</em> of limited size. The count is exact if the probes meet.
  *   <li>A few more probes halve the parts that are left, to meet the stripes that the ends didn't show.
- *   <li>{@link Unread} estimates the rest.
+ *   <li>{@link UnreadParts} estimates the rest.
  * </ol>
  */
 public final class TimeCount {
@@ -42,7 +42,7 @@ public final class TimeCount {
     private final Search.Client client;
     private final Generation generation;
     private final Buckets buckets;
-    private final Unread unread = new Unread();
+    private final UnreadParts unread = new UnreadParts();
 
     private TimeCount(Reads reads, StreamName name, Search.Client client, Generation generation, Buckets buckets) {
         this.reads = reads;
@@ -67,7 +67,7 @@ public final class TimeCount {
                 return Future.succeededFuture(buckets);
             }
             TimeCount count = new TimeCount(reads, name, client, seam.generation(), buckets);
-            return fromMs == null ? count.lookBefore().compose(v -> count.count()) : count.count();
+            return fromMs == null ? count.checkLossesBefore().compose(v -> count.count()) : count.count();
         });
     }
 
@@ -98,14 +98,14 @@ public final class TimeCount {
      * Marks the first bucket as incomplete if events were lost before the earliest one, because these belong to the
      * whole stream too.
      */
-    private Future<Void> lookBefore() {
+    private Future<Void> checkLossesBefore() {
         Position start = Position.before(buckets.fromMs());
         return reads.scan(name, new PositionRange(Position.ZERO, start, Long.MAX_VALUE, false))
                 .compose(scan -> new Reading(1, 1).read(scan))
                 .map(before -> {
                     if (!before.events.isEmpty()
                             || before.gaps.stream().anyMatch(gap -> gap.reason() != Gap.Reason.EXPIRED)) {
-                        buckets.lack(start, start.next());
+                        buckets.markIncomplete(start, start.next());
                     }
                     return before;
                 })
@@ -143,8 +143,8 @@ public final class TimeCount {
                 .compose(scan -> new Reading(PROVISIONAL_EVENTS_MAX, PROVISIONAL_BYTES_MAX).read(scan))
                 .map(rest -> {
                     tally(rest);
-                    if (!rest.covered || rest.away) {
-                        buckets.lack(after, Position.MAX);
+                    if (!rest.covered || rest.unreachable) {
+                        buckets.markIncomplete(after, Position.MAX);
                     }
                     return rest;
                 })
@@ -171,7 +171,7 @@ public final class TimeCount {
     }
 
     private Future<Void> halve(int times) {
-        Unread.Part part = times == 0 ? null : unread.takeNext();
+        UnreadParts.Part part = times == 0 ? null : unread.takeNext();
         if (part == null) {
             return Future.succeededFuture();
         }
@@ -188,12 +188,12 @@ public final class TimeCount {
     /** Counts the first or the last events of a range. */
     private Future<Reading> probe(Position after, Position through, boolean descending) {
         return reads.scan(name, new PositionRange(after, through, Long.MAX_VALUE, descending))
-                .compose(scan -> new Reading(PROBE_EVENTS, Search.TURN_BYTES).read(scan))
+                .compose(scan -> new Reading(PROBE_EVENTS, Search.SLICE_BYTES).read(scan))
                 .map(probe -> {
                     unread.sample(probe.events);
                     tally(probe);
-                    if (probe.away) {
-                        buckets.lack(after, through);
+                    if (probe.unreachable) {
+                        buckets.markIncomplete(after, through);
                     }
                     return probe;
                 });
@@ -212,7 +212,7 @@ public final class TimeCount {
         reading.events.clear();
         reading.gaps.stream()
                 .filter(gap -> gap.reason() != Gap.Reason.EXPIRED)
-                .forEach(gap -> buckets.lack(gap.from(), gap.to()));
+                .forEach(gap -> buckets.markIncomplete(gap.from(), gap.to()));
     }
 
     /** The beginning of a scan, up to a number of events or bytes. Other work can run after each page. */
@@ -224,7 +224,7 @@ public final class TimeCount {
         /** True if the scan has reached the end of its range. */
         boolean covered;
         /** True if a part of the range couldn't be read. */
-        boolean away;
+        boolean unreachable;
 
         private int eventsLeft;
         private long bytesLeft;
@@ -237,16 +237,16 @@ public final class TimeCount {
 
         /** True if another read of the range would add nothing. */
         boolean leavesNothing() {
-            return covered || away;
+            return covered || unreachable;
         }
 
         Future<Reading> read(Reads.Scan scan) {
             Promise<Void> turn = Promise.promise();
             client.later(turn::complete);
             return turn.future()
-                    .compose(v -> client.isThere()
+                    .compose(v -> client.isConnected()
                             ? scan.next(
-                                    Math.min(eventsLeft, Search.TURN_EVENTS), Math.min(bytesLeft, Search.TURN_BYTES))
+                                    Math.min(eventsLeft, Search.SLICE_EVENTS), Math.min(bytesLeft, Search.SLICE_BYTES))
                             : Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the client has left")))
                     .compose(page -> {
                         take(page);
@@ -268,7 +268,7 @@ public final class TimeCount {
             }
             gaps.addAll(page.gaps());
             covered = page.bounded();
-            away |= !page.complete() || (page.end() && !page.bounded());
+            unreachable |= !page.complete() || (page.end() && !page.bounded());
             eventsLeft -= Slice.count(page.events());
             bytesLeft -= page.searchedBytes();
             client.skipped(page.searchedBytes());

@@ -22,7 +22,7 @@ import dev.tidemark.ingest.Writes;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.StreamNames;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.ShardUpstream;
@@ -30,9 +30,9 @@ import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RemoteNames;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
@@ -73,8 +73,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterNode {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
-    private static final long LOOK_MS = 20;
-    private static final long DISK_LOOK_MS = 1_000;
+    private static final long POLL_MS = 20;
+    private static final long DISK_CHECK_MS = 1_000;
 
     /** Longest wait of a start for the shards. Requests for those that still have no server wait by themselves. */
     private static final long SHARDS_NS = 10_000_000_000L;
@@ -82,7 +82,7 @@ public final class ClusterNode {
     /** The ports on which clients and other nodes reach this one, and the things that belong to those. */
     public interface Listeners {
         /** Opens links to the listeners of other nodes. Blocks. */
-        Dialer dialer(ShardPlaces places);
+        Dialer dialer(ShardLocations places);
 
         /** Adds the metrics of the process. Blocks. */
         default void measure(Scrape out) {}
@@ -221,7 +221,7 @@ public final class ClusterNode {
     /** Builds the parts that the listeners use. Blocks. */
     private Parts newParts(Node node, Listeners listeners) {
         ClientMemory clients = machine.memory().clients;
-        shards.lookAtDisk();
+        shards.checkDisk();
         long holdMs = configuration.get(ConfigurationKey.CLUSTER_HOLD);
         LinkedShards calls = new LinkedShards(
                 vertx,
@@ -244,7 +244,7 @@ public final class ClusterNode {
         Health health = new NodeHealth(
                 shards.served(),
                 node,
-                calls.figures,
+                calls.metrics,
                 process.andThen(out -> ProcessMetrics.relays(relays, out)),
                 listeners::untrusted,
                 listeners::warnings,
@@ -257,7 +257,7 @@ public final class ClusterNode {
                         streams,
                         many,
                         new CollectedReads(reads, loops),
-                        new ManyReads(
+                        new ManyStreamPorts(
                                 names.forManyReads(loops),
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
                                 streams::hasRoomToFollow),
@@ -301,9 +301,9 @@ public final class ClusterNode {
     }
 
     private void watchDisk() {
-        Beats.next(vertx.getOrCreateContext(), DISK_LOOK_MS, () -> {
+        AlignedTimers.next(vertx.getOrCreateContext(), DISK_CHECK_MS, () -> {
             if (!steps.areStopping()) {
-                vertx.executeBlocking(Executors.callable(shards::lookAtDisk), false)
+                vertx.executeBlocking(Executors.callable(shards::checkDisk), false)
                         .onFailure(failure -> LOG.warn("the disk can't be looked at: {}", failure.toString()))
                         .onComplete(looked -> watchDisk());
             }
@@ -313,6 +313,6 @@ public final class ClusterNode {
     private Future<Void> shardsAreServed(Node node, long untilNs) {
         return node.areServed() || clock.monotonicNs() >= untilNs
                 ? Future.succeededFuture()
-                : vertx.timer(LOOK_MS).compose(later -> shardsAreServed(node, untilNs));
+                : vertx.timer(POLL_MS).compose(later -> shardsAreServed(node, untilNs));
     }
 }

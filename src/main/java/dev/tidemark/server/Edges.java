@@ -12,16 +12,16 @@ import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.HttpOptions;
-import dev.tidemark.http.forward.Front;
+import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.Keyspace;
-import dev.tidemark.resp.command.PortNotices;
-import dev.tidemark.resp.command.Writing;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.resp.command.PortWarnings;
+import dev.tidemark.resp.command.WritePorts;
+import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -52,8 +52,8 @@ import org.slf4j.LoggerFactory;
 final class Edges {
     private static final Logger LOG = LoggerFactory.getLogger(Edges.class);
 
-    /** Pause between two calls of {@link #lookAtFiles}. */
-    private static final long FILES_LOOK_MS = 1_000;
+    /** Pause between two calls of {@link #reloadFiles}. */
+    private static final long FILES_CHECK_MS = 1_000;
 
     private static final String OLD_CERTIFICATE = "the old certificate stays in force";
 
@@ -72,7 +72,7 @@ final class Edges {
 
     private final ClientLimits limits;
     private final RefusalLog refusals;
-    private final PortNotices respNotices;
+    private final PortWarnings respNotices;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
@@ -94,7 +94,7 @@ final class Edges {
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
         refusals = new RefusalLog(clock, (ms, task) -> vertx.setTimer(ms, id -> task.run()));
-        respNotices = new PortNotices(clock);
+        respNotices = new PortWarnings(clock);
 
         waiting = settings.connectionMemory(clients, clock);
         this.certificates = Stream.of(
@@ -170,14 +170,18 @@ final class Edges {
     }
 
     /** Opens one of a node's two ports, on each of its event loops. */
-    Future<Void> deploy(Backend backend, Front.Options front, HttpOptions options) {
+    Future<Void> deploy(Backend backend, RequestForwarder.Options front, HttpOptions options) {
         int connectionsMax = front.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
         Connections connections = new Connections(connectionsMax, waiting, refusals);
         return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
     }
 
     private Future<Void> deployHttp(
-            int count, Backend backend, Front.@Nullable Options front, HttpOptions options, Connections connections) {
+            int count,
+            Backend backend,
+            RequestForwarder.@Nullable Options front,
+            HttpOptions options,
+            Connections connections) {
         // Each port has its own memory for bodies. Otherwise two nodes whose memory is full of bodies for each other
         // would deadlock.
         BodyMemory bodies = new BodyMemory(settings.bodiesBytesMax(), clock);
@@ -193,8 +197,8 @@ final class Edges {
     /** Opens the port for Redis clients, on so many event loops. */
     Future<Void> deployResp(int count, Backend backend, Writes writes, Keyspace keyspace, RespOptions options) {
         Connections connections = new Connections(settings.respConnectionsMax(), waiting, refusals);
-        Writing writing = configuration.get(ConfigurationKey.RESP_WRITE)
-                ? new Writing(writes, backend.groups(), configuration.limits())
+        WritePorts writing = configuration.get(ConfigurationKey.RESP_WRITE)
+                ? new WritePorts(writes, backend.groups(), configuration.limits())
                 : null;
         BodyMemory bodies = new BodyMemory(settings.respBodiesBytesMax(), clock);
         RespEdge.Parts parts = RespEdge.Parts.of(
@@ -221,12 +225,12 @@ final class Edges {
      * its timers.
      */
     void watchFiles(BooleanSupplier stopping) {
-        Beats.next(vertx.getOrCreateContext(), FILES_LOOK_MS, () -> {
+        AlignedTimers.next(vertx.getOrCreateContext(), FILES_CHECK_MS, () -> {
             if (stopping.getAsBoolean()) {
                 return;
             }
 
-            vertx.executeBlocking(Executors.callable(this::lookAtFiles), false)
+            vertx.executeBlocking(Executors.callable(this::reloadFiles), false)
                     .onFailure(
                             failure -> LOG.warn("tokens and certificates can't be read again: {}", failure.toString()))
                     .onComplete(looked -> watchFiles(stopping));
@@ -237,8 +241,8 @@ final class Edges {
      * Reads tokens and certificates again if they have changed on disk. While certificate and key don't fit together, the old ones stay in
      * force. Blocks.
      */
-    private void lookAtFiles() {
-        access.look();
+    private void reloadFiles() {
+        access.reload();
         boolean changed = false;
         for (ChangedText file : certificates) {
             changed |= file.ifChanged(text -> {});

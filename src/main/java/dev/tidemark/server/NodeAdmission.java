@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /** Lets a node into its cluster only if its settings agree with Redis and with the tier. */
 final class NodeAdmission {
-    private static final long IDENTITY_LOOK_MS = 3_000;
+    private static final long IDENTITY_CHECK_MS = 3_000;
     private static final int ATTEMPTS = 3;
     private static final long RETRY_MS = 250;
 
@@ -57,7 +57,7 @@ final class NodeAdmission {
      */
     private void keepIdentity(ClusterTable table, String id, String terms) {
         steps.later(
-                IDENTITY_LOOK_MS,
+                IDENTITY_CHECK_MS,
                 () -> Future.join(table.identify(id), table.agree(terms))
                         .onComplete(tried -> keepIdentity(table, id, terms)));
     }

@@ -4,11 +4,11 @@ import dev.tidemark.backend.Health;
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.cluster.Node;
 import dev.tidemark.http.HttpOptions;
-import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
+import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.remote.Dialer;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.resp.ClusterKeyspace;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.command.Keyspace;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /** A node's ports: one for clients, one for other nodes, and perhaps one for Redis clients. */
 final class NodeListeners implements ClusterNode.Listeners {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
-    private static final long TRUST_LOOK_MS = 10_000;
+    private static final long TRUST_CHECK_MS = 10_000;
 
     private final Vertx vertx;
     private final Configuration configuration;
@@ -61,7 +61,7 @@ final class NodeListeners implements ClusterNode.Listeners {
     }
 
     @Override
-    public Dialer dialer(ShardPlaces places) {
+    public Dialer dialer(ShardLocations places) {
         return new LinkDialer(vertx, places, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
     }
 
@@ -110,7 +110,7 @@ final class NodeListeners implements ClusterNode.Listeners {
                         : host,
                 port());
         node.takesClientsAt(own);
-        Front.Options front = new Front.Options(
+        RequestForwarder.Options front = new RequestForwarder.Options(
                 node,
                 configuration.get(ConfigurationKey.CLUSTER_SECRET),
                 trust,
@@ -121,7 +121,7 @@ final class NodeListeners implements ClusterNode.Listeners {
                 parts.admin());
         return edges.deploy(parts.backend(), front, options)
                 .recover(failure ->
-                        taken(options.host(), options.port(), forNodes ? "cluster.listen" : "--port", failure));
+                        portTaken(options.host(), options.port(), forNodes ? "cluster.listen" : "--port", failure));
     }
 
     private Future<Void> openResp(ClusterNode.Parts parts, RespOptions options) {
@@ -131,10 +131,10 @@ final class NodeListeners implements ClusterNode.Listeners {
                 Objects.requireNonNull(parts.backend().spreading()).map()::blanks);
         return edges.deployResp(
                         configuration.get(ConfigurationKey.KEEPERS), parts.backend(), parts.writes(), keyspace, options)
-                .recover(failure -> taken(options.host(), options.port(), "--resp-port", failure));
+                .recover(failure -> portTaken(options.host(), options.port(), "--resp-port", failure));
     }
 
-    private static Future<Void> taken(String host, int port, String setting, Throwable failure) {
+    private static Future<Void> portTaken(String host, int port, String setting, Throwable failure) {
         return Future.failedFuture(new IllegalStateException(
                 host + ":" + port + " can't be listened on (" + failure.getMessage() + "); choose another port with "
                         + setting,
@@ -149,7 +149,7 @@ final class NodeListeners implements ClusterNode.Listeners {
         return trust.check(vertx, configuration.nodeUrl()).onComplete(checked -> {
             untrusted =
                     checked.succeeded() ? "" : String.valueOf(checked.cause().getMessage());
-            steps.later(TRUST_LOOK_MS, () -> watchTrust().onFailure(failure -> LOG.error("{}", failure.getMessage())));
+            steps.later(TRUST_CHECK_MS, () -> watchTrust().onFailure(failure -> LOG.error("{}", failure.getMessage())));
         });
     }
 }

@@ -3,7 +3,7 @@ package dev.tidemark.server;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.relay.Upstream;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.shard.Machine;
@@ -13,7 +13,8 @@ final class NodeRelays {
     private NodeRelays() {}
 
     /** @param memoryMax {@code memory.max}, of which the rings take a part */
-    static Relays of(Upstream upstream, ShardPlaces places, Machine machine, long memoryMax, EventLoop.Current loops) {
+    static Relays of(
+            Upstream upstream, ShardLocations places, Machine machine, long memoryMax, EventLoop.Current loops) {
         Relays.Owners owners = new Relays.Owners() {
             @Override
             public boolean isServed(StreamName name) {

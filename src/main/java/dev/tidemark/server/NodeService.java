@@ -2,7 +2,7 @@ package dev.tidemark.server;
 
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.cluster.Probe;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.redis.RedisClusterTable;
 import dev.tidemark.livelog.redis.RedisSettings;
@@ -47,7 +47,7 @@ final class NodeService extends Service implements Network {
     }
 
     private Future<Void> warmUp(String name) {
-        return vertx.executeBlocking(Executors.callable(node.shards()::lookAtDisk))
+        return vertx.executeBlocking(Executors.callable(node.shards()::checkDisk))
                 .compose(looked -> ShardWarmUp.run(vertx, configuration, name, clock));
     }
 

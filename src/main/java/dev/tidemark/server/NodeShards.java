@@ -9,7 +9,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ShardSettings;
 import dev.tidemark.server.health.HealthChecks;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import dev.tidemark.shard.ShardOptions;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -32,7 +32,7 @@ record NodeShards(
     /** A shard's health checks. The node itself reports on the process, and on tokens and certificates. */
     @Override
     public Health health(HostedShard started) {
-        ShardFigures figures = started.shard().figures();
+        ShardMetrics figures = started.shard().metrics();
         // A shard of an older cluster keeps the queue that it has begun.
         boolean isOlderData = beganWith.getAsInt() < StoredFormat.PIECES
                 && figures.sharedBytes().getAsLong() == 0;

@@ -9,7 +9,7 @@ import dev.tidemark.server.config.ConfigurationException;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
-import dev.tidemark.tier.WithDeleted;
+import dev.tidemark.tier.backup.UndeletedView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,7 +45,7 @@ public final class OfflineInit {
         return restore(cluster, backup, List.of(), acceptsLoss, progress);
     }
 
-    /** Restores a backup together with some deleted streams; see {@link WithDeleted#of}. */
+    /** Restores a backup together with some deleted streams; see {@link UndeletedView#of}. */
     public static String restore(
             Configuration cluster, String backup, List<String> deleted, boolean acceptsLoss, Consumer<String> progress)
             throws IOException {
@@ -60,7 +60,7 @@ public final class OfflineInit {
     private static ObjectStore withDeleted(ObjectStore backup, List<String> deleted, Consumer<String> notes)
             throws ClusterInit.Refused {
         try {
-            return WithDeleted.of(backup, deleted, Clock.system().wallMs(), notes);
+            return UndeletedView.of(backup, deleted, Clock.system().wallMs(), notes);
         } catch (IOException e) {
             throw new ClusterInit.Refused("the backup can't be restored: " + e.getMessage());
         }

@@ -25,7 +25,7 @@ import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -126,7 +126,7 @@ public final class OfflineRestore {
                             && stream.record.adoption() == null
                             && lifetimeMs(stream.record) != Units.NONE
                             && endedMs(stream, false) == Long.MAX_VALUE)
-                    .map(Found::record)
+                    .map(StreamOnDisk::record)
                     .forEach(record -> records.update(record.with(record.lifeAfter(nowMs, 0, record.keyGoneMs()))));
             return 0;
         });
@@ -152,27 +152,27 @@ public final class OfflineRestore {
 
     /** Counts the restored streams that lie only in the shared queue. Blocks. */
     public static long young(Path directory) throws IOException {
-        return count(directory, Found::isYoung);
+        return count(directory, StreamOnDisk::isYoung);
     }
 
-    private record Found(
+    private record StreamOnDisk(
             StreamRecord record,
             boolean isDirect,
             boolean isYoung,
             boolean isLossAccepted,
             Supplier<ArchiveReader> archive) {}
 
-    private static long count(Path directory, Predicate<Found> counts) throws IOException {
+    private static long count(Path directory, Predicate<StreamOnDisk> counts) throws IOException {
         return visit(directory, (records, streams) -> streams.filter(counts).count());
     }
 
     @CanIgnoreReturnValue
-    private static long visit(Path directory, ToLongBiFunction<StreamRecords, Stream<Found>> visitor)
+    private static long visit(Path directory, ToLongBiFunction<StreamRecords, Stream<StreamOnDisk>> visitor)
             throws IOException {
         try (DataDirectory data = DataDirectory.open(directory);
                 Archive archives = new Archive(data.archive(), LIMITS)) {
             StreamRecords records = new StreamRecords(data.archive());
-            List<StreamRecord> folders = records.look().streams();
+            List<StreamRecord> folders = records.listReadOnly().streams();
             SharedQueue queue = new SharedFiles(data, records, archives).openIfThere(folders);
             Set<StreamId> direct = folders.stream()
                     .map(StreamRecord::id)
@@ -181,14 +181,14 @@ public final class OfflineRestore {
             AcceptedLoss loss = AcceptedLoss.in(data);
             Predicate<StreamRecord> isAccepted = record ->
                     loss != null && !loss.except().contains(record.id().generation());
-            Stream<Found> streams = Stream.concat(
+            Stream<StreamOnDisk> streams = Stream.concat(
                     folders.stream()
                             .filter(record -> direct.contains(record.id()))
-                            .map(record -> new Found(
+                            .map(record -> new StreamOnDisk(
                                     record, true, false, isAccepted.test(record), () -> archives.stream(record))),
                     queue.catalog().streams(all -> true).stream()
                             .filter(record -> !direct.contains(record.id()))
-                            .map(record -> new Found(
+                            .map(record -> new StreamOnDisk(
                                     record,
                                     false,
                                     !queue.catalog().hasFolder(record.id())
@@ -205,7 +205,7 @@ public final class OfflineRestore {
      *
      * @param isWhole true if any last event counts as the end
      */
-    private static long endedMs(Found stream, boolean isWhole) {
+    private static long endedMs(StreamOnDisk stream, boolean isWhole) {
         StreamRecord record = stream.record;
         if (record.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : record.keyGoneMs();

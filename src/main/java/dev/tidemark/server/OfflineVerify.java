@@ -61,7 +61,7 @@ public final class OfflineVerify implements AutoCloseable {
                             : String.valueOf(e.getMessage()));
         }
         try {
-            return new OfflineVerify(data, new StreamRecords(data.archive()).look());
+            return new OfflineVerify(data, new StreamRecords(data.archive()).listReadOnly());
         } catch (ArchiveException e) {
             data.close();
             throw new ConfigurationException(String.valueOf(e.getMessage()));
@@ -155,7 +155,7 @@ public final class OfflineVerify implements AutoCloseable {
         if (base == null) {
             return end;
         }
-        Position last = Position.max(end.last(), Pruning.noted(Archive.folderOf(data.archive(), stream)).last);
+        Position last = Position.max(end.last(), Pruning.readMarker(Archive.folderOf(data.archive(), stream)).last);
         List<Finding> findings = new ArrayList<>(end.findings());
         if (last.isBefore(base.watermark())) {
             findings.add(belowBase(stream, base.watermark(), "ends too early"));

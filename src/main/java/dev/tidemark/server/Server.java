@@ -28,13 +28,13 @@ import org.slf4j.LoggerFactory;
 public final class Server {
     private static final Logger LOG = LoggerFactory.getLogger(Server.class);
     /**
-     * Time after which the log reports a start that is still in progress. The time doubles up to {@link #TELL_MS_MAX}.
+     * Time after which the log reports a start that is still in progress. The time doubles up to {@link #REPORT_MS_MAX}.
      */
-    private static final long TELL_MS_MIN = 10_000;
+    private static final long REPORT_MS_MIN = 10_000;
 
-    private static final long TELL_MS_MAX = 600_000;
+    private static final long REPORT_MS_MAX = 600_000;
     /** Additional event loops, for retention and for calls that come from no loop. */
-    private static final int LOOPS_BESIDES = 2;
+    private static final int EXTRA_LOOPS = 2;
 
     /** Time for a shutdown beyond {@code shutdown_timeout}, for steps that have to end in any case. */
     private static final long STOP_EXTRA_MS = 20_000;
@@ -65,7 +65,7 @@ public final class Server {
         // Each keeper and each edge has a loop of its own, so that a loop that is held up doesn't hold up others.
         // A node has more keepers than loops anyway. There all share the loops, so that a request wakes fewer threads.
         this.vertx = vertx(configuration.get(ConfigurationKey.KEEPERS)
-                + (configuration.isNode() ? 0 : Runtime.getRuntime().availableProcessors() + LOOPS_BESIDES));
+                + (configuration.isNode() ? 0 : Runtime.getRuntime().availableProcessors() + EXTRA_LOOPS));
         this.configuration = configuration;
         this.service = configuration.isNode()
                 ? new NodeService(vertx, vertx(1), configuration, clock)
@@ -112,7 +112,7 @@ public final class Server {
      */
     private void awaitStart(long beganNs) throws ExecutionException, InterruptedException {
         Future<Void> start = service.start();
-        for (long tellMs = TELL_MS_MIN; ; tellMs = Math.min(2 * tellMs, TELL_MS_MAX)) {
+        for (long tellMs = REPORT_MS_MIN; ; tellMs = Math.min(2 * tellMs, REPORT_MS_MAX)) {
             try {
                 wait(start, tellMs);
                 return;
@@ -206,11 +206,11 @@ public final class Server {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
-        forget();
+        removeHook();
     }
 
     /** Removes the hook, which would keep a stopped server in memory as long as the JVM lives. */
-    private void forget() {
+    private void removeHook() {
         try {
             boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException stopping) {

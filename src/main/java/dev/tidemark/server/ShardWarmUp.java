@@ -4,7 +4,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.HostedShard;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -111,7 +111,7 @@ final class ShardWarmUp {
         return send(server, HttpMethod.POST, STREAM + "/events", EVENTS)
                 .compose(stored -> send(server, HttpMethod.GET, STREAM + "/tail", ""))
                 .compose(read -> subscribe(server))
-                .compose(read -> hosted.shard().figures().retention().foldNow(NAME))
+                .compose(read -> hosted.shard().metrics().retention().foldNow(NAME))
                 .compose(read -> send(server, HttpMethod.GET, STREAM + "/events", ""))
                 .transform(read -> last ? remove(hosted.shard(), server) : handOver(hosted));
     }
@@ -141,7 +141,7 @@ final class ShardWarmUp {
 
     private Future<Void> remove(Shard shard, Edges server) {
         return send(server, HttpMethod.DELETE, STREAM, "")
-                .compose(deleted -> shard.figures().live().liveLog().forget())
+                .compose(deleted -> shard.metrics().live().liveLog().forget())
                 .otherwiseEmpty();
     }
 

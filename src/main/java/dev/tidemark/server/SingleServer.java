@@ -3,7 +3,7 @@ package dev.tidemark.server;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.backend.Health;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.server.config.Configuration;
@@ -17,8 +17,8 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.RealMachine;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.ShardOptions;
-import dev.tidemark.shard.state.Found;
 import dev.tidemark.shard.state.LocalState;
+import dev.tidemark.shard.state.OpenedState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
@@ -55,13 +55,13 @@ final class SingleServer extends Service {
         return new Edges(vertx, configuration, clients, clock);
     }
 
-    private Future<Void> serve(Shard shard, Edges edges, Found found) {
+    private Future<Void> serve(Shard shard, Edges edges, OpenedState found) {
         List<StreamRecord> streams = found.listing().streams();
         steps.undoBy(() -> shard.foldRest(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT)));
         steps.undoBy(() -> edges.undeploy().onComplete(ended -> shard.endReads()));
         running = shard;
         Health health = new HealthChecks(
-                shard.figures(),
+                shard.metrics(),
                 configuration,
                 new ProcessMetrics(edges.view(), clients)::measure,
                 edges::warnings,
@@ -80,7 +80,7 @@ final class SingleServer extends Service {
                     HeapReturn.every(
                             configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
                             vertx,
-                            shard.figures().idleStreams());
+                            shard.metrics().idleStreams());
                 });
     }
 

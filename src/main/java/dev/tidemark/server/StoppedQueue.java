@@ -14,7 +14,7 @@ import dev.tidemark.event.CheckProgress;
 import dev.tidemark.event.Finding;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package dev.tidemark.shard;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.tidemark.runtime.Beats;
+import dev.tidemark.runtime.AlignedTimers;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -30,7 +30,7 @@ public final class BackgroundWork {
     private static final long VOUCH_MS = 5_000;
 
     /** Jobs with an interval up to this one may run early, so that they share a timer with other jobs. */
-    private static final long BEAT_MS_MAX = 1_000;
+    private static final long SHARED_TIMER_MS_MAX = 1_000;
 
     private static final long END_MS = 5_000;
 
@@ -53,7 +53,7 @@ public final class BackgroundWork {
      * Periodically writes state to Redis that the next owner needs. A failure is logged only at debug level, because
      * each outage of Redis causes one, and is reported elsewhere.
      */
-    public void forNextOwner(String what, Supplier<Future<Void>> write) {
+    public void repeatQuietly(String what, Supplier<Future<Void>> write) {
         every(
                 VOUCH_MS,
                 what,
@@ -96,8 +96,8 @@ public final class BackgroundWork {
                 .onFailure(failure -> LOG.warn(
                         "{}: {}", failed, failure.getMessage() == null ? failure.toString() : failure.getMessage()))
                 .transform(done -> {
-                    if (pauseMs <= BEAT_MS_MAX) {
-                        Beats.next(vertx.getOrCreateContext(), pauseMs, () -> every(pauseMs, failed, work));
+                    if (pauseMs <= SHARED_TIMER_MS_MAX) {
+                        AlignedTimers.next(vertx.getOrCreateContext(), pauseMs, () -> every(pauseMs, failed, work));
                     } else {
                         vertx.setTimer(pauseMs, timer -> every(pauseMs, failed, work));
                     }

@@ -1,6 +1,6 @@
 package dev.tidemark.shard;
 
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.backend.Health.Status;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Redis would exit on a full disk. Shortly before that, {@link #pressure} asks for early trims, and Redis rewrites its
  * files without the trimmed events.
  *
- * <p>{@link #look} runs one check. It blocks, and runs on one worker at a time. Any thread may call the other methods.
+ * <p>{@link #checkDisks} runs one check. It blocks, and runs on one worker at a time. Any thread may call the other methods.
  */
 public final class DiskWatch {
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
@@ -80,7 +80,7 @@ public final class DiskWatch {
 
     private final Path data;
     private final Path archive;
-    private final ArchiveTroubles troubles;
+    private final ArchiveFaults troubles;
     private final @Nullable AppendOnlyFile redis;
     private final LongSupplier redisBytes;
     private final BiConsumer<Long, String> room;
@@ -98,7 +98,7 @@ public final class DiskWatch {
     private volatile DiskPressure pressure = DiskPressure.NONE;
 
     /** A warning if a directory is on a network file system, and otherwise OK. Null before the first check. */
-    private @Nullable State place;
+    private @Nullable State fileSystemState;
 
     private long archiveTotalBytes;
     private boolean refusing;
@@ -163,7 +163,7 @@ public final class DiskWatch {
     public DiskWatch(
             Path data,
             Path archive,
-            ArchiveTroubles troubles,
+            ArchiveFaults troubles,
             @Nullable AppendOnlyFile redis,
             LongSupplier redisBytes,
             BiConsumer<Long, String> room,
@@ -183,7 +183,7 @@ public final class DiskWatch {
         if (room.status() == Status.FAILING || troubles.isEmpty()) {
             return room;
         }
-        List<ArchiveTroubles.Trouble> all = troubles.all();
+        List<ArchiveFaults.Fault> all = troubles.all();
         String named = all.stream().limit(FILES_NAMED).map(Object::toString).collect(Collectors.joining("; "));
         String more = all.size() > FILES_NAMED ? "; and " + (all.size() - FILES_NAMED) + " more" : "";
         return new State(
@@ -220,17 +220,17 @@ public final class DiskWatch {
     }
 
     /** Checks the disks once. */
-    public void look() {
-        if (place == null) {
-            place = place(data).worse(place(archive));
-            if (place.status() != Status.OK) {
-                LOG.warn("{}", place.detail());
+    public void checkDisks() {
+        if (fileSystemState == null) {
+            fileSystemState = fileSystemState(data).worse(fileSystemState(archive));
+            if (fileSystemState.status() != Status.OK) {
+                LOG.warn("{}", fileSystemState.detail());
             }
         }
-        state = (redis == null ? room() : appends(redis).worse(room())).worse(place);
+        state = (redis == null ? room() : appends(redis).worse(room())).worse(fileSystemState);
     }
 
-    private State place(Path directory) {
+    private State fileSystemState(Path directory) {
         String type = disks.type(directory);
         return NETWORK_TYPES.matcher(type).matches()
                 ? new State(
@@ -261,7 +261,7 @@ public final class DiskWatch {
             refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
             // Disks of equal size are treated as the same disk. A mistake only makes compactions run earlier.
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
-            press(file, free, free - needed, rewriteBytes);
+            updatePressure(file, free, free - needed, rewriteBytes);
             shrinkIfDue(file, free, rewriteBytes);
             // With enough free room, only a burst between two looks is refused.
             String outlook = refusing
@@ -287,7 +287,7 @@ public final class DiskWatch {
     }
 
     /** Asks for early trims while space is short, unless Redis's files are too small to matter. */
-    private void press(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
+    private void updatePressure(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
         if (rewriteBytes < SHRINK_BYTES || spareBytes >= SHORT_BYTES + rewriteBytes / 4) {
             pressure = DiskPressure.NONE;
             calmLooks = Math.min(CALM_LOOKS, calmLooks + 1);

@@ -3,7 +3,7 @@ package dev.tidemark.shard;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
-import dev.tidemark.runtime.Turns;
+import dev.tidemark.runtime.KeyedSerializer;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -23,13 +23,13 @@ public final class FormatMarks implements FormatGate {
 
     private final Vertx vertx;
     private final Places places;
-    private final Turns<Places> turns;
+    private final KeyedSerializer<Places> turns;
     private volatile int marked = 1;
 
     public FormatMarks(Vertx vertx, Places places) {
         this.vertx = vertx;
         this.places = places;
-        turns = new Turns<>(CallerContext.of(vertx));
+        turns = new KeyedSerializer<>(CallerContext.of(vertx));
     }
 
     @Override

@@ -16,10 +16,10 @@ public final class HandOver {
     /** The operations of a running shard that a hand-over needs. */
     public interface Ports {
         /** True if Redis has lost this owner's claim, and everything that the owner has written since. */
-        boolean isUndone();
+        boolean redisLostClaim();
 
         /** True if there are events that only this owner may have, and that must be uploaded before it stops. */
-        boolean hasUrgent();
+        boolean hasEventsOnlyHere();
 
         /** True if a stream may end with a loss that its record lacks. */
         boolean hasUnstoredLoss();
@@ -47,13 +47,13 @@ public final class HandOver {
         void endFoldsAndUploads();
 
         /** Writes to Redis that the shard stopped cleanly, with the state of its ids and frontiers. */
-        Future<Void> leaveNote();
+        Future<Void> writeStopToRedis();
 
         /**
-         * Writes the marker of a clean stop to the tier, if the tier has every event. Replaces {@link #leaveNote} if
+         * Writes the marker of a clean stop to the tier, if the tier has every event. Replaces {@link #writeStopToRedis} if
          * Redis has lost this owner's claim. Never fails.
          */
-        Future<?> leaveMark();
+        Future<?> writeStopToTier();
 
         Future<?> closeLiveLog();
 
@@ -95,7 +95,8 @@ public final class HandOver {
      * first. If that isn't possible, this call fails, and the stripe's fence shows the loss to the next owner.
      */
     public Future<Void> release() {
-        return (shard.hasUrgent() ? rescue() : Future.<Void>succeededFuture()).transform(tried -> releaseWhenQuiet());
+        return (shard.hasEventsOnlyHere() ? rescue() : Future.<Void>succeededFuture())
+                .transform(tried -> releaseWhenQuiet());
     }
 
     private Future<Void> releaseWhenQuiet() {
@@ -108,7 +109,7 @@ public final class HandOver {
             shard.endFoldsAndUploads();
             return tellNextOwner()
                     .transform(written -> shard.closeLiveLog())
-                    .compose(closed -> shard.hasUrgent()
+                    .compose(closed -> shard.hasEventsOnlyHere()
                             ? Future.failedFuture(
                                     "Redis and the tier may lack events that stay in " + shard.directory())
                             : Future.succeededFuture());
@@ -120,7 +121,7 @@ public final class HandOver {
      * the end of the id reservation, as after a kill.
      */
     private Future<Void> tellNextOwner() {
-        return shard.hasUnstoredLoss() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.leaveNote());
+        return shard.hasUnstoredLoss() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.writeStopToRedis());
     }
 
     /**
@@ -128,11 +129,11 @@ public final class HandOver {
      * this disk.
      */
     public Future<Void> abandon() {
-        if (!shard.isUndone()) {
+        if (!shard.redisLostClaim()) {
             return Future.succeededFuture();
         }
         shard.endWindows();
-        return rescue().compose(uploaded -> shard.leaveMark().mapEmpty());
+        return rescue().compose(uploaded -> shard.writeStopToTier().mapEmpty());
     }
 
     private Future<Void> rescue() {

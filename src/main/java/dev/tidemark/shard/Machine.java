@@ -3,11 +3,11 @@ package dev.tidemark.shard;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.Limits;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisSettings;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
@@ -57,8 +57,8 @@ public interface Machine {
     int fleetStreams();
 
     /** The sizes of subscribers' batches, and how far subscribers may lag. */
-    default ReadPace pace() {
-        return ReadPace.DEFAULT;
+    default ReadLimits pace() {
+        return ReadLimits.DEFAULT;
     }
 
     /** The disk of the archives. */

@@ -5,7 +5,7 @@ import dev.tidemark.archive.OpenArchives;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.Limits;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisLiveLog;

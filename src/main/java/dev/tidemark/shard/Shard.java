@@ -9,11 +9,11 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.collect.CollectPorts;
 import dev.tidemark.collect.CollectedReads;
 import dev.tidemark.collect.ShardCollections;
-import dev.tidemark.erase.Aging;
+import dev.tidemark.erase.AgeEraser;
 import dev.tidemark.erase.EraseCalls;
 import dev.tidemark.erase.ErasePorts;
+import dev.tidemark.erase.ErasureRecorder;
 import dev.tidemark.erase.Erasures;
-import dev.tidemark.erase.Hiding;
 import dev.tidemark.erase.LateLimit;
 import dev.tidemark.erase.Sweeper;
 import dev.tidemark.event.StoredFormat;
@@ -30,19 +30,19 @@ import dev.tidemark.keeper.AdoptedStreams;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
-import dev.tidemark.keeper.MemoryPool;
-import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.keeper.memory.MemoryPool;
+import dev.tidemark.keeper.memory.RefusalReason;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.ManagedLiveLog;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.Windows;
@@ -53,7 +53,7 @@ import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
-import dev.tidemark.shard.state.Found;
+import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.Succession;
 import dev.tidemark.shard.storage.Storage;
@@ -99,7 +99,7 @@ public final class Shard {
     private final Vertx vertx;
     private final Clock clock;
     private final ShardOptions options;
-    private final Found found;
+    private final OpenedState found;
     private final StartSteps steps;
     private final ShardIds ids;
     private final RemovalLog removals;
@@ -122,11 +122,11 @@ public final class Shard {
     private final Audits audits;
     private final ShardJournals journals;
     private final ShardGroups groups;
-    private final LifeRound lives;
+    private final LifetimeRound lives;
     private final ShardCollections collections;
     private final Sweeper sweeper;
-    private final Hiding hiding;
-    private final Aging aging;
+    private final ErasureRecorder hiding;
+    private final AgeEraser aging;
 
     /**
      * Starts a shard with the streams of {@code state}. The shard then serves requests; {@link #beginWork} starts its
@@ -172,14 +172,14 @@ public final class Shard {
         disk = new DiskWatch(
                 found.data().path(),
                 found.data().archive(),
-                found.archive().troubles(),
+                found.archive().faults(),
                 found.live().appendOnlyFile(),
                 () -> pressure.usage().usedBytes(),
                 keepers::diskRoom,
                 directory -> DiskWatch.Space.of(machine.disk(), directory));
         work = new BackgroundWork(vertx, steps::areStopping);
 
-        storage = state.storage(new Storage.Ground(
+        storage = state.storage(new Storage.Dependencies(
                 machine, options, found, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
@@ -196,7 +196,7 @@ public final class Shard {
         streams = new StreamDirectory(
                 catalog,
                 keepers,
-                storage::keepAll,
+                storage::awaitAllDurable,
                 sources,
                 rules.autoCreate(),
                 rules.max(found.young().queue().options().bytesMax() > 0),
@@ -235,16 +235,16 @@ public final class Shard {
                 streams,
                 reads,
                 managed,
-                storage::keep,
+                storage::awaitDurable,
                 storage.newPlaces(),
                 options.eraseWithinMs(),
                 steps::areStopping,
                 new VertxLoops(vertx),
                 clock);
         sweeper = new Sweeper(erasing);
-        hiding = new Hiding(erasing, sweeper, ShardCollections::proofOf);
-        aging = new Aging(erasing, hiding, removals);
-        lives = new LifeRound(
+        hiding = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
+        aging = new AgeEraser(erasing, hiding, removals);
+        lives = new LifetimeRound(
                 streams.lifetimes,
                 keepers,
                 () -> !steps.areStopping() && keepers.trouble().isEmpty(),
@@ -298,7 +298,7 @@ public final class Shard {
                 storage::reader,
                 managed,
                 workers,
-                storage.farWorkers(workers),
+                storage.tierWorkers(workers),
                 ReadPools.searches(machine),
                 keepers,
                 options.tailTimeoutMs(),
@@ -322,7 +322,7 @@ public final class Shard {
         if (!found.young().own().isEmpty()) {
             streams.watchStorage(stream -> {
                 if (!stream.isIdle()) {
-                    all.resting.remove(stream.name().owner());
+                    all.unloaded.remove(stream.name().owner());
                 }
             });
         }
@@ -333,8 +333,8 @@ public final class Shard {
         CollectPorts ports = new CollectPorts(
                 streams,
                 reads,
-                storage::keepAll,
-                storage::kept,
+                storage::awaitAllDurable,
+                storage::durableThrough,
                 disk::failure,
                 !found.listing().bad().isEmpty(),
                 options.limits().eventBytesMax(),
@@ -373,7 +373,7 @@ public final class Shard {
                 .compose(running -> sources.deploy(adoption, deployed))
                 .compose(running -> work.every(
                         BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(this::lookAtDisk)))
-                .compose(looked -> storage.firstLook())
+                .compose(looked -> storage.firstListing())
                 .compose(looked -> ids.firstReservation())
                 .map(this);
     }
@@ -384,12 +384,12 @@ public final class Shard {
      */
     public void beginWork() {
         work.every(BackgroundWork.OFTEN_MS, "the time of retention can't be noted", () -> {
-            ids.retentionClock.beat();
+            ids.retentionClock.tick();
             ids.noteRun();
-            removals.beat();
+            removals.tick();
             return Future.succeededFuture();
         });
-        Runnable endRest = storage.beginRest(lives, VertxLoops.of(loop));
+        Runnable endRest = storage.startIdling(lives, VertxLoops.of(loop));
         steps.undoBy(() -> {
             endRest.run();
             lives.stop();
@@ -400,7 +400,10 @@ public final class Shard {
         }
         storage.beginWork(audits);
         ids.beginWork(work, this::isCutOff);
-        work.every(options.keeperLimits().idleMs(), "unused groups stay in memory", () -> work.onWorker(groups::rest));
+        work.every(
+                options.keeperLimits().idleMs(),
+                "unused groups stay in memory",
+                () -> work.onWorker(groups::unloadIdle));
         if (options.shards() == 1) {
             collections.begin(interim().isPresent());
         }
@@ -415,9 +418,10 @@ public final class Shard {
         };
         streams.watch(changed);
         streams.watchStorage(changed);
-        streams.watchYoung(sweeper::note);
-        sweeper.beats().forEach(beat -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", beat));
-        work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", aging::beat);
+        streams.watchYoung(sweeper::track);
+        sweeper.periodicJobs()
+                .forEach(beat -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", beat));
+        work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", aging::tick);
     }
 
     /** Ends all subscriptions, reads and takes. */
@@ -445,7 +449,7 @@ public final class Shard {
      */
     public Future<?> foldRest(long timeoutMs) {
         endCopying();
-        return sources.stop().transform(stopped -> storage.foldRest(timeoutMs));
+        return sources.stop().transform(stopped -> storage.foldRemaining(timeoutMs));
     }
 
     /**
@@ -477,7 +481,7 @@ public final class Shard {
     }
 
     /** The steps for the stop of a cluster's shard that no other node takes over. */
-    public LastOwner lastOwner() {
+    public FinalStop lastOwner() {
         return storage;
     }
 
@@ -504,15 +508,15 @@ public final class Shard {
 
     private Backend backend(Health health, Streams directory, Appends appends) {
         Workers parsing = parsers(vertx, machine.cores());
-        StreamIngest ingest =
-                new StreamIngest(directory, appends, storage::keep, options.limits(), parsing, new VertxLoops(vertx));
+        StreamIngest ingest = new StreamIngest(
+                directory, appends, storage::awaitDurable, options.limits(), parsing, new VertxLoops(vertx));
         ManyAppends many =
                 new ManyAppends(ingest::storePart, options.limits(), parsing, CallerContext.of(vertx), clock);
         return new Backend(
                 ingest,
                 many,
                 new CollectedReads(reads, new VertxLoops(vertx)),
-                ManyReads.of(streams, options.keeperLimits().idleMs()),
+                ManyStreamPorts.of(streams, options.keeperLimits().idleMs()),
                 this::foldNow,
                 new Erasures((name, member) -> hiding, reads, this::foldNow),
                 groups,
@@ -596,15 +600,15 @@ public final class Shard {
         return streams;
     }
 
-    public ShardFigures figures() {
-        return new ShardFigures(
+    public ShardMetrics metrics() {
+        return new ShardMetrics(
                 streams,
                 keepers,
                 ids.ids,
                 found.live(),
                 pressure,
                 storage.folds(),
-                storage.foldFigures(),
+                storage.foldMetrics(),
                 retention,
                 ids.retentionClock,
                 found.archive(),
@@ -637,7 +641,7 @@ public final class Shard {
     }
 
     private void lookAtDisk() {
-        disk.look();
+        disk.checkDisks();
         pressure.diskIs(disk.pressure());
     }
 
@@ -646,19 +650,19 @@ public final class Shard {
                 .map(redis -> new MemoryPressure.Usage(
                         redis.usedMemory(),
                         redis.maxmemory(),
-                        keepers.counters.refused(RefusedFor.REDIS_MEMORY),
+                        keepers.counters.refused(RefusalReason.REDIS_MEMORY),
                         keepers.counters.redisWaits.sum()));
     }
 
     /** Implements the steps of a {@link HandOver}, which decides their order. */
     private final class Leaving implements HandOver.Ports {
         @Override
-        public boolean isUndone() {
+        public boolean redisLostClaim() {
             return liveLog.isUndone();
         }
 
         @Override
-        public boolean hasUrgent() {
+        public boolean hasEventsOnlyHere() {
             return storage.hasUrgent() || liveLog.waitsForTier();
         }
 
@@ -702,12 +706,12 @@ public final class Shard {
         }
 
         @Override
-        public Future<Void> leaveNote() {
+        public Future<Void> writeStopToRedis() {
             return ids.handOver(streams.view());
         }
 
         @Override
-        public Future<?> leaveMark() {
+        public Future<?> writeStopToTier() {
             return storage.leaveMark();
         }
 

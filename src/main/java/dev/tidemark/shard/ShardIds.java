@@ -20,7 +20,7 @@ import dev.tidemark.shard.recovery.AcknowledgedEntries;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.ProgressMarks;
 import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.shard.state.Found;
+import dev.tidemark.shard.state.OpenedState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Collection;
@@ -64,7 +64,7 @@ public final class ShardIds {
          * Writes the last reservation to the Redis of a cluster's shard. Doesn't replace a missing reservation that is
          * still needed as the sign that Redis has lost everything.
          */
-        default Future<Void> tellRedis(String reservation) {
+        default Future<Void> writeToRedis(String reservation) {
             return Future.succeededFuture();
         }
 
@@ -101,7 +101,7 @@ public final class ShardIds {
     private static final long FIRST_MS_MAX = 1_000;
 
     private final Vertx vertx;
-    private final Found found;
+    private final OpenedState found;
     private final Store store;
     private final ReservationFile file;
     private final AcknowledgedFile acknowledged;
@@ -117,7 +117,7 @@ public final class ShardIds {
     public final RetentionClock retentionClock;
 
     /** Gathers the evidence of how the previous owner ended, and builds the reservation from it. Blocks. */
-    ShardIds(Machine machine, Found found, Store store, ShardOptions options, StartSteps steps) {
+    ShardIds(Machine machine, OpenedState found, Store store, ShardOptions options, StartSteps steps) {
         boolean hasTier = options.tier() != null;
         vertx = machine.vertx();
         Clock clock = machine.clock();
@@ -130,7 +130,7 @@ public final class ShardIds {
         Evidence.Reserved reserved = Evidence.Reserved.in(file);
         retentionClock = new RetentionClock(
                 clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
-        file.noteRunsAt(retentionClock::believedMs);
+        file.setRunClock(retentionClock::believedMs);
         Evidence evidence = new Evidence(
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
@@ -149,10 +149,11 @@ public final class ShardIds {
             LOG.warn("{}: what was acknowledged last may be lost{}", before.doubt(), endOfGaps());
         }
         if (before.doubtsAcknowledgements()) {
-            store.marks().ifPresent(marks -> found.listing().streams().forEach(this::addNotes));
-            acknowledged.doubtAll();
+            store.marks().ifPresent(marks -> found.listing().streams().forEach(this::addSlots));
+            acknowledged.markAllUncertain();
         }
-        lacksAcknowledgements = before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasDoubts());
+        lacksAcknowledgements =
+                before.doubtsAcknowledgements() || (!before.clean() && acknowledged.hasUncertainSlots());
         CallerContext callers = CallerContext.of(vertx);
         ids = before.ids(
                 new IdReservation.Store() {
@@ -208,7 +209,7 @@ public final class ShardIds {
      * Gives each stripe a slot in the file of acknowledgements. A crash of the machine may have lost whole slots, and
      * only an existing slot can be marked as uncertain.
      */
-    private void addNotes(StreamRecord stream) {
+    private void addSlots(StreamRecord stream) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
             var unused = acknowledged.slot(new StripeId(stream.id(), i));
         }
@@ -229,7 +230,7 @@ public final class ShardIds {
      * would suspect a loss.
      */
     Future<?> firstReservation() {
-        return Future.any(CallerContext.of(vertx).here(ids.tried()), vertx.timer(FIRST_MS_MAX));
+        return Future.any(CallerContext.of(vertx).here(ids.firstAttempt()), vertx.timer(FIRST_MS_MAX));
     }
 
     /** True if a crash of the machine may have lost the stored acknowledgements of unfolded events. */
@@ -315,7 +316,8 @@ public final class ShardIds {
     }
 
     private Future<Void> reserve(long highMs, long startMs) {
-        return holder().compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
+        return redisAtRisk()
+                .compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
                     file.write(before.running(highMs, startMs, holder), this::advance);
                     acknowledged.reached(archived);
                     if (!hasReserved) {
@@ -331,7 +333,7 @@ public final class ShardIds {
      * The run id of the Redis whose loss would lose acknowledged events; {@link ReservationFile#REPLICATED} if replicas
      * have them all.
      */
-    private Future<String> holder() {
+    private Future<String> redisAtRisk() {
         return found.live().liveLog().replicas().haveAll()
                 ? Future.succeededFuture(ReservationFile.REPLICATED)
                 : store.redisRunId();
@@ -348,7 +350,7 @@ public final class ShardIds {
     /** Writes the state of ids and frontiers to Redis, for the next owner. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
-        return holder().compose(holder -> store.tellRedis(file.format(before.stopped(ids, stop, holder))));
+        return redisAtRisk().compose(holder -> store.writeToRedis(file.format(before.stopped(ids, stop, holder))));
     }
 
     /**

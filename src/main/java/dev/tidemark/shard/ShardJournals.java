@@ -8,9 +8,9 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupOverview;
 import dev.tidemark.group.GroupStore;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.group.JournalLog;
-import dev.tidemark.group.Source;
-import dev.tidemark.group.StoredSource;
+import dev.tidemark.group.LocalGroupStream;
 import dev.tidemark.group.delivery.ShardGroups;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
@@ -59,14 +59,14 @@ final class ShardJournals implements GroupStore {
 
     @Override
     public @Nullable Problem doubtOfOwner() {
-        return directory.streams().doubtOfOwner();
+        return directory.streams().ownershipRefusal();
     }
 
     @Override
-    public @Nullable Source source(StreamName name) {
+    public @Nullable GroupStream source(StreamName name) {
         LiveStream stream = name.isJournal() ? null : directory.streams().find(name);
         Reads reads = stream == null || stream.membership() == null ? ofShard : ofNode;
-        Source source = stream == null || reads == null ? null : new StoredSource(stream, reads, loops);
+        GroupStream source = stream == null || reads == null ? null : new LocalGroupStream(stream, reads, loops);
         return source != null && source.exists() ? source : null;
     }
 
@@ -103,7 +103,7 @@ final class ShardJournals implements GroupStore {
         }
 
         @Override
-        public Future<Void> mark(int format) {
+        public Future<Void> markFormat(int format) {
             return directory.mark(journal, format);
         }
 
@@ -120,7 +120,7 @@ final class ShardJournals implements GroupStore {
 
         @Override
         public Future<Reads.Scan> newestFirst() {
-            return new StoredSource(journal, ofShard, loops).newestFirst();
+            return new LocalGroupStream(journal, ofShard, loops).newestFirst();
         }
 
         @Override
@@ -132,16 +132,16 @@ final class ShardJournals implements GroupStore {
 
         @Override
         public Future<Void> archive(Position through) {
-            return callers.here(storage.keep(journal, through));
+            return callers.here(storage.awaitDurable(journal, through));
         }
 
         @Override
-        public Position kept() {
-            return storage.kept(journal);
+        public Position durableThrough() {
+            return storage.durableThrough(journal);
         }
 
         @Override
-        public Future<Boolean> hold(Position first) {
+        public Future<Boolean> pinSnapshot(Position first) {
             return storage.hold(journal, first);
         }
 

@@ -32,7 +32,7 @@ public record ShardOptions(
         Limits limits,
         Streams streams,
         LiveLogParts.Options redis,
-        BlockUse blocks,
+        BlockSettings blocks,
         QueueOptions young,
         long fileBytes,
         TierSync.@Nullable Options tier,

@@ -2,7 +2,7 @@ package dev.tidemark.spread;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayDeque;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds a member's appends back while its ids may be out of step with those of the other members. Any event loop.
  *
- * <p>A <i>lead</i> puts ids ahead of the clock, and is identified by its {@link Siblings#caughtUpMs}. One rule keeps
+ * <p>A <i>lead</i> puts ids ahead of the clock, and is identified by its {@link MemberProgress#caughtUpMs}. One rule keeps
  * the order between members, whichever node dies at whichever step: <b>no member uses a lead until all know the lead,
  * and no member that knows a lead appends without it.</b> So a lead is first <i>proposed</i>, and is <i>agreed</i> once
  * any member sees that all have the proposal. A member with an open proposal waits for the agreement, or until the
@@ -35,7 +35,7 @@ final class Alignment {
     private static final long RETRY_MS = 50;
 
     private final int index;
-    private final Siblings siblings;
+    private final MemberProgress siblings;
     private final SpreadStream all;
     private final SpreadPorts ports;
     private final Supplier<Future<Void>> open;
@@ -48,9 +48,9 @@ final class Alignment {
     private volatile boolean busy;
 
     /** True once this member has queried the others; the next field is true once all have responded. */
-    private volatile boolean asked;
+    private volatile boolean hasQueriedOthers;
 
-    private volatile boolean answered;
+    private volatile boolean allResponded;
     /** The lowest time of ids that is above the positions which the other members first reported. */
     private volatile long aboveOthersMs;
 
@@ -60,7 +60,12 @@ final class Alignment {
      * @param open opens the member
      * @param stopping true once the shard leaves this node
      */
-    Alignment(int index, Siblings siblings, SpreadStream all, Supplier<Future<Void>> open, BooleanSupplier stopping) {
+    Alignment(
+            int index,
+            MemberProgress siblings,
+            SpreadStream all,
+            Supplier<Future<Void>> open,
+            BooleanSupplier stopping) {
         this.index = index;
         this.siblings = siblings;
         this.all = all;
@@ -75,14 +80,14 @@ final class Alignment {
     }
 
     /** Records the agreed and the proposed lead that another member has reported. */
-    void heard(long agreed, long proposed) {
+    void recordLeads(long agreed, long proposed) {
         siblings.follow(agreed);
         proposedMs.accumulateAndGet(proposed, Math::max);
     }
 
     /** Starts an append once the member is in step. Appends start in the order of the calls. */
-    <T> Future<T> inStep(Supplier<Future<T>> append) {
-        if (!busy && isInStep()) {
+    <T> Future<T> whenAligned(Supplier<Future<T>> append) {
+        if (!busy && isAligned()) {
             return append.get();
         }
         Promise<T> result = ports.callers().promise();
@@ -99,15 +104,15 @@ final class Alignment {
         return result.future();
     }
 
-    private boolean isInStep() {
-        return asked && neededMs() == 0;
+    private boolean isAligned() {
+        return hasQueriedOthers && neededMs() == 0;
     }
 
     /** The lead that must be agreed before the next append; 0 if there is none. */
     private long neededMs() {
         long wallMs = ports.clock().wallMs();
         long firstMs = Math.max(siblings.firstIdMs(), aboveOthersMs);
-        long ownMs = firstMs > siblings.idTimeMs(wallMs) ? Siblings.caughtUpMs(firstMs, wallMs) : 0;
+        long ownMs = firstMs > siblings.idTimeMs(wallMs) ? MemberProgress.caughtUpMs(firstMs, wallMs) : 0;
         long leadMs = Math.max(ownMs, proposedMs.get());
         return leadMs > Math.max(wallMs, siblings.caughtUpMs()) ? leadMs : 0;
     }
@@ -115,7 +120,7 @@ final class Alignment {
     // ---- the appends that wait
 
     private void release() {
-        while (isInStep()) {
+        while (isAligned()) {
             Waiting next = next();
             if (next == null) {
                 return;
@@ -147,33 +152,33 @@ final class Alignment {
             return Future.failedFuture(
                     Problem.unavailable(Problem.Stored.NO, "the shard has left this node; nothing was stored"));
         }
-        return isInStep()
+        return isAligned()
                 ? Future.succeededFuture()
-                : all.standing(patienceMs()).compose(this::decide);
+                : all.memberStates(waitMsMax()).compose(this::decide);
     }
 
     /** Longest wait for responses. Only the first query needs them after the clock has caught up with the lead. */
-    private long patienceMs() {
-        return asked ? Math.min(ASK_MS, neededMs() - ports.clock().wallMs()) : ASK_MS;
+    private long waitMsMax() {
+        return hasQueriedOthers ? Math.min(ASK_MS, neededMs() - ports.clock().wallMs()) : ASK_MS;
     }
 
-    private Future<Void> decide(Standing standing) {
+    private Future<Void> decide(MemberStates standing) {
         learn(standing);
         long leadMs = neededMs();
         if (leadMs == 0) {
             return Future.succeededFuture();
         }
         if (!standing.unsure().isEmpty()) {
-            return ports.pause(Math.min(RETRY_MS, patienceMs())).compose(later -> ask());
+            return ports.pause(Math.min(RETRY_MS, waitMsMax())).compose(later -> ask());
         }
-        heard(0, leadMs);
-        return all.tell(news(), patienceMs()).compose(told -> {
+        recordLeads(0, leadMs);
+        return all.broadcast(news(), waitMsMax()).compose(told -> {
             learn(told);
             if (siblings.caughtUpMs() < leadMs) {
-                return ports.pause(Math.min(RETRY_MS, patienceMs())).compose(later -> ask());
+                return ports.pause(Math.min(RETRY_MS, waitMsMax())).compose(later -> ask());
             }
             // Reporting the agreement saves the others a query. If the message is lost, they find out by themselves.
-            var unused = all.tell(news(), ASK_MS);
+            var unused = all.broadcast(news(), ASK_MS);
             return Future.succeededFuture();
         });
     }
@@ -186,16 +191,16 @@ final class Alignment {
      * Records the members' states. After the first responses, this member's ids start above the newest event and above
      * the lowest frontier of the others, because Redis may have lost this member's own frontier.
      */
-    private void learn(Standing standing) {
-        heard(standing.agreedMs(), standing.proposedMs());
+    private void learn(MemberStates standing) {
+        recordLeads(standing.agreedMs(), standing.proposedMs());
         siblings.sealed(standing.frontier());
         boolean hasAll = standing.unsure().isEmpty();
-        if (!asked || (hasAll && !answered)) {
+        if (!hasQueriedOthers || (hasAll && !allResponded)) {
             Position lowest = standing.without(member -> member == index).lowestFrontier();
             Position passed = Position.max(standing.newest(), lowest.equals(Position.MAX) ? Position.ZERO : lowest);
             aboveOthersMs = Math.max(aboveOthersMs, passed.ms() + 1);
-            answered = hasAll;
-            asked = true;
+            allResponded = hasAll;
+            hasQueriedOthers = true;
         }
     }
 }

@@ -85,7 +85,7 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
 
     private <T> Future<T> asWhole(StreamName name, Append<T> append) {
         return append.toWhole().recover(failure -> {
-            Spread told = Spread.toldBy(name, failure);
+            Spread told = Spread.fromRefusal(name, failure);
             if (told == null) {
                 return Future.failedFuture(failure);
             }
@@ -106,7 +106,7 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         return call.apply(at(spread.name(), member)).andThen(done -> {
             if (done.failed() && Problem.isNotFound(done.cause())) {
                 spreads.forget(spread.name());
-                spreads.missed(spread.name(), member);
+                spreads.repairMember(spread.name(), member);
             }
         });
     }

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.spread.merge.SpreadTail;
 import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.List;
@@ -28,13 +29,13 @@ public final class DirectTail {
     }
 
     /** The responses of the first phase, by member. A member that didn't respond has no entry. */
-    public record Answers(Spread spread, SortedMap<Integer, MemberCalls.Keys> keys) {}
+    public record MemberResponses(Spread spread, SortedMap<Integer, MemberCalls.Keys> keys) {}
 
     /** Events of one member, from one id to another; both included. */
     public record Run(Position first, Position last) {}
 
     /** The result of the second phase, without the events of the missing members. */
-    public record Found(Spread spread, List<Slice> events, List<Integer> missing) {}
+    public record FetchedEvents(Spread spread, List<Slice> events, List<Integer> missing) {}
 
     /** The time after which a silent member is left out. */
     public long timeoutMs(Spread spread) {
@@ -47,7 +48,7 @@ public final class DirectTail {
     }
 
     /** @param members empty for all */
-    public Future<Answers> keys(StreamName name, List<Integer> members, int n, long bytesMax) {
+    public Future<MemberResponses> keys(StreamName name, List<Integer> members, int n, long bytesMax) {
         return of(name, stream -> {
             members.forEach(member -> checkMember(stream.spread, member));
             return stream.askAll(
@@ -59,7 +60,7 @@ public final class DirectTail {
                         SortedMap<Integer, MemberCalls.Keys> keys = new TreeMap<>();
                         IntStream.range(0, answers.size())
                                 .forEach(member -> answers.get(member).ifPresent(own -> keys.put(member, own)));
-                        return new Answers(stream.spread, keys);
+                        return new MemberResponses(stream.spread, keys);
                     });
         });
     }
@@ -69,7 +70,7 @@ public final class DirectTail {
      *
      * @param runs at most one for each member
      */
-    public Future<Found> events(StreamName name, List<Run> runs, long bytesMax) {
+    public Future<FetchedEvents> events(StreamName name, List<Run> runs, long bytesMax) {
         return of(name, stream -> {
             Map<Integer, Run> byMember = new HashMap<>();
             for (Run run : runs) {
@@ -92,7 +93,7 @@ public final class DirectTail {
                                 Run run = byMember.get(member);
                                 return run == null ? null : SpreadTail.between(stream, run.first, run.last, share);
                             }))
-                    .map(found -> new Found(
+                    .map(found -> new FetchedEvents(
                             stream.spread,
                             runs.stream()
                                     .flatMap(run ->

@@ -18,19 +18,19 @@ import java.util.function.Function;
 /** Serves the calls about the archives of the members in one shard of this node. Any event loop. */
 public final class LocalArchives implements ArchiveCalls {
     /** Time without a call after which a check is ended, because a check keeps files open. */
-    private static final long REST_MS = 60_000;
+    private static final long IDLE_MS = 60_000;
 
     private static final int CHECKS_MAX = 64;
 
     /** Measures an archive of the shard; see {@link ArchiveCalls#sizes}. */
-    public interface Scales {
+    public interface ArchiveMeasurer {
         Future<Sizes> of(StreamId stream, long fileBytes, long segmentBytes);
     }
 
     private final StreamDirectory streams;
     private final StreamReads reads;
-    private final KeptLength lengths;
-    private final Scales scales;
+    private final RetainedLength lengths;
+    private final ArchiveMeasurer measurer;
     private final SpreadPorts ports;
     private final BooleanSupplier stopping;
 
@@ -41,11 +41,15 @@ public final class LocalArchives implements ArchiveCalls {
 
     /** @param stopping true once the shard leaves this node */
     public LocalArchives(
-            StreamDirectory streams, StreamReads reads, Scales scales, SpreadPorts ports, BooleanSupplier stopping) {
+            StreamDirectory streams,
+            StreamReads reads,
+            ArchiveMeasurer measurer,
+            SpreadPorts ports,
+            BooleanSupplier stopping) {
         this.streams = streams;
         this.reads = reads;
-        lengths = new KeptLength(reads, ports.callers());
-        this.scales = scales;
+        lengths = new RetainedLength(reads, ports.callers());
+        this.measurer = measurer;
         this.ports = ports;
         this.stopping = stopping;
     }
@@ -59,7 +63,7 @@ public final class LocalArchives implements ArchiveCalls {
 
     @Override
     public Future<Sizes> sizes(StreamId id, long fileBytes, long segmentBytes) {
-        return of(id, member -> scales.of(id, fileBytes, segmentBytes));
+        return of(id, member -> measurer.of(id, fileBytes, segmentBytes));
     }
 
     @Override
@@ -101,7 +105,7 @@ public final class LocalArchives implements ArchiveCalls {
             if (answered.failed() || answered.result().end()) {
                 stop(check, step);
             } else {
-                ports.loops().loop().schedule(REST_MS, () -> stop(check, step));
+                ports.loops().loop().schedule(IDLE_MS, () -> stop(check, step));
             }
         });
         return next.answer;
@@ -110,7 +114,7 @@ public final class LocalArchives implements ArchiveCalls {
     private static Problem ended() {
         return new Problem(
                 Problem.Kind.CONFLICT,
-                "it has moved to another node meanwhile, or its check has rested for " + REST_MS / 1_000 + " s");
+                "it has moved to another node meanwhile, or its check has rested for " + IDLE_MS / 1_000 + " s");
     }
 
     /** Ends a check, unless the check has advanced beyond {@code step}. */

@@ -80,7 +80,7 @@ public final class LocalMembers implements MemberCalls {
         return home == shard
                 ? describe(name)
                 : directory
-                        .conform(name, Math.floorMod(shard - home, count), () -> ports.record(home, name))
+                        .syncWithHead(name, Math.floorMod(shard - home, count), () -> ports.record(home, name))
                         .map(LocalMembers::text);
     }
 
@@ -95,7 +95,7 @@ public final class LocalMembers implements MemberCalls {
     @Override
     public Future<MemberState> reach(StreamId id, News told, long waitMs) {
         return of(id, member -> {
-            news.heard(member, told);
+            news.receive(member, told);
             return waitMs == 0
                     ? state(member)
                     : StreamWait.until(

@@ -59,14 +59,14 @@ public interface MemberCalls {
      *
      * @param newest the newest event of the stream. The member assigns no ids at or below it any more
      * @param sealed a position that the frontiers of all members have passed
-     * @param caughtUpMs see {@link dev.tidemark.keeper.Siblings#caughtUpMs}; all members know this lead
+     * @param caughtUpMs see {@link dev.tidemark.keeper.MemberProgress#caughtUpMs}; all members know this lead
      * @param proposedMs a lead that some members may not know yet; see {@link Alignment}
      */
     record News(Position newest, Position sealed, long caughtUpMs, long proposedMs) {
         public static final News NONE = of(Position.ZERO);
 
         /** Only asks the member to reach an event. */
-        static News of(Position newest) {
+        public static News of(Position newest) {
             return new News(newest, Position.ZERO, 0, 0);
         }
     }

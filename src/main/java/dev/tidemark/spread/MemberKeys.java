@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
+import dev.tidemark.spread.merge.EventRun;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;

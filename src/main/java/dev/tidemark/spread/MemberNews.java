@@ -3,7 +3,7 @@ package dev.tidemark.spread;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.stream.Appends;
 import io.vertx.core.Future;
@@ -52,15 +52,15 @@ public final class MemberNews {
             }
             Member member = of((KeeperStream) stream);
             return member.alignment
-                    .inStep(() -> appends.append(stream, stripe, events, request, expectedEnd, order))
+                    .whenAligned(() -> appends.append(stream, stripe, events, request, expectedEnd, order))
                     .onSuccess(appended -> member.announceSoon());
         };
     }
 
     /** Applies the progress that a reader or another member has reported. */
-    void heard(KeeperStream stream, MemberCalls.News news) {
+    void receive(KeeperStream stream, MemberCalls.News news) {
         Member member = of(stream);
-        member.alignment.heard(news.caughtUpMs(), news.proposedMs());
+        member.alignment.recordLeads(news.caughtUpMs(), news.proposedMs());
         member.siblings.sealed(news.sealed());
         directory.reach(stream, news.newest());
     }
@@ -81,7 +81,7 @@ public final class MemberNews {
 
     private final class Member {
         private final KeeperStream stream;
-        private final Siblings siblings;
+        private final MemberProgress siblings;
         private final SpreadStream all;
         private final int index;
 
@@ -103,7 +103,7 @@ public final class MemberNews {
          */
         void alignIfAhead(Position tail) {
             if (tail.ms() > ports.clock().wallMs() && !wasAhead.getAndSet(true)) {
-                var unused = alignment.inStep(Future::succeededFuture);
+                var unused = alignment.whenAligned(Future::succeededFuture);
             }
         }
 
@@ -128,7 +128,7 @@ public final class MemberNews {
             }
             boolean isFirst = siblings.reached().equals(heardBefore) && hasNews();
             Future<?> announced =
-                    isFirst ? all.standing(Alignment.ASK_MS).compose(this::announce) : Future.succeededFuture();
+                    isFirst ? all.memberStates(Alignment.ASK_MS).compose(this::announce) : Future.succeededFuture();
             announced.onComplete(ended -> {
                 announcing.set(false);
                 if (ended.succeeded() && hasNews()) {
@@ -137,10 +137,10 @@ public final class MemberNews {
             });
         }
 
-        private Future<Standing> announce(Standing standing) {
+        private Future<MemberStates> announce(MemberStates standing) {
             Position newest = standing.newest();
             return all.reach(standing, newest, Alignment.ASK_MS)
-                    .compose(reached -> all.tell(reached.news(newest), Alignment.ASK_MS));
+                    .compose(reached -> all.broadcast(reached.news(newest), Alignment.ASK_MS));
         }
     }
 }

@@ -55,7 +55,7 @@ public record Spread(StreamId id, int members, boolean windowed, boolean collect
     }
 
     /** The refusal of a request for a member of a whole stream. */
-    public static Problem isNot(StreamName name) {
+    public static Problem notSpreadProblem(StreamName name) {
         return Problem.badParameter("member", "stream '" + name + "' isn't spread, and so has no members");
     }
 
@@ -83,7 +83,7 @@ public record Spread(StreamId id, int members, boolean windowed, boolean collect
     }
 
     /** The stream that a {@link ShardReads#refusalAsWhole} describes; null for other failures. */
-    static @Nullable Spread toldBy(StreamName name, Throwable failure) {
+    static @Nullable Spread fromRefusal(StreamName name, Throwable failure) {
         Map<String, Object> told = failure instanceof Problem problem ? problem.fields() : Map.of();
         return told.get("spread") instanceof Number members
                 ? parseOrNull(

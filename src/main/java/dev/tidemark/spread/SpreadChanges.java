@@ -12,7 +12,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.runtime.Turns;
+import dev.tidemark.runtime.KeyedSerializer;
 import dev.tidemark.stream.Expiry;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
@@ -38,13 +38,13 @@ import org.slf4j.LoggerFactory;
 public final class SpreadChanges implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(SpreadChanges.class);
     private static final long RETRY_MS = 200;
-    private static final long LOOK_AGAIN_MS = 5_000;
+    private static final long RECHECK_MS = 5_000;
 
     private final MemberDirectory directory;
     private final StreamDirectory streams;
     private final SpreadPorts ports;
     private final BooleanSupplier stopping;
-    private final Turns<StreamName> rounds;
+    private final KeyedSerializer<StreamName> rounds;
 
     /** @param stopping true once the shard leaves this node */
     public SpreadChanges(MemberDirectory directory, SpreadPorts ports, BooleanSupplier stopping) {
@@ -52,12 +52,12 @@ public final class SpreadChanges implements Streams {
         this.ports = ports;
         this.stopping = stopping;
         streams = directory.streams();
-        rounds = new Turns<>(ports.callers());
+        rounds = new KeyedSerializer<>(ports.callers());
     }
 
     @Override
-    public @Nullable Problem doubtOfOwner() {
-        return streams.doubtOfOwner();
+    public @Nullable Problem ownershipRefusal() {
+        return streams.ownershipRefusal();
     }
 
     /** Finishes the changes that the last owner may have begun. */
@@ -65,11 +65,11 @@ public final class SpreadChanges implements Streams {
         for (KeeperStream stream : streams.view()) {
             Membership member = stream.membership();
             if (member != null && member.isHead()) {
-                settle(stream)
+                syncMembers(stream)
                         .onFailure(failure ->
                                 LOG.warn("the members of {} may differ: {}", stream.id(), failure.getMessage()));
             } else if (member != null) {
-                lookForHead(stream);
+                removeIfHeadDeleted(stream);
             }
         }
     }
@@ -79,7 +79,7 @@ public final class SpreadChanges implements Streams {
      * deletion. A missing head without a tombstone removes no member, because that member may have the stream's last
      * events.
      */
-    private void lookForHead(KeeperStream member) {
+    private void removeIfHeadDeleted(KeeperStream member) {
         if (member.isDeleted() || stopping.getAsBoolean()) {
             return;
         }
@@ -91,7 +91,7 @@ public final class SpreadChanges implements Streams {
                         : directory.removeIf(
                                 member,
                                 () -> ports.shards().at(home, MemberCalls.class).wasDeleted(member.id())))
-                .onFailure(away -> ports.loops().loop().schedule(LOOK_AGAIN_MS, () -> lookForHead(member)));
+                .onFailure(away -> ports.loops().loop().schedule(RECHECK_MS, () -> removeIfHeadDeleted(member)));
     }
 
     @Override
@@ -117,7 +117,7 @@ public final class SpreadChanges implements Streams {
                 return Future.succeededFuture(put);
             }
             // A stream that was being deleted has left its name free.
-            return inTime(settle((KeeperStream) put.stream()), name)
+            return inTime(syncMembers((KeeperStream) put.stream()), name)
                     .compose(settled -> put.stream().isDeleted() ? put(name, changes) : Future.succeededFuture(put));
         });
     }
@@ -164,7 +164,7 @@ public final class SpreadChanges implements Streams {
             KeeperStream head = streams.find(name);
             return head == null || head.membership() == null
                     ? Future.succeededFuture(left)
-                    : inTime(settle(head), name).map(left);
+                    : inTime(syncMembers(head), name).map(left);
         });
     }
 
@@ -180,7 +180,7 @@ public final class SpreadChanges implements Streams {
     }
 
     /** Completes when all members agree with the head's present record, and the state that follows from that is stored. */
-    private Future<Void> settle(KeeperStream head) {
+    private Future<Void> syncMembers(KeeperStream head) {
         return rounds.run(head.name(), () -> {
             Promise<Void> settled = Promise.promise();
             repeat(head, settled);
@@ -203,7 +203,7 @@ public final class SpreadChanges implements Streams {
             // Members must not outlive their head if Redis is lost.
             case CREATING ->
                 directory
-                        .secure(head)
+                        .persistHead(head)
                         // A head with a loss may have been live, so that its missing members had events.
                         .compose(secured -> head.record().losses().isEmpty()
                                 ? Future.succeededFuture()
@@ -271,8 +271,8 @@ public final class SpreadChanges implements Streams {
     }
 
     @Override
-    public Future<@Nullable LiveStream> look(StreamName name) {
-        return streams.look(name);
+    public Future<@Nullable LiveStream> lookUp(StreamName name) {
+        return streams.lookUp(name);
     }
 
     @Override

@@ -129,7 +129,7 @@ public final class SpreadMap {
      * Asks a shard to compare a member with its head, after a call didn't find that member. A lost member is then
      * created again.
      */
-    public void missed(StreamName name, int member) {
+    public void repairMember(StreamName name, int member) {
         var unused = ports.shards().at(shardOf(name, member), MemberCalls.class).conform(name);
     }
 
@@ -164,7 +164,7 @@ public final class SpreadMap {
             Spread spread = record.map(Spread::of)
                     .orElseThrow(() ->
                             record.filter(whole -> whole.membership() == null).isPresent()
-                                    ? Spread.isNot(name)
+                                    ? Spread.notSpreadProblem(name)
                                     : Problem.noStream(name));
             learn(spread);
             return stream(spread);
@@ -210,7 +210,7 @@ public final class SpreadMap {
         return read.succeeded()
                 ? read
                 : read.recover(failure -> {
-                    Spread told = Spread.toldBy(name, failure);
+                    Spread told = Spread.fromRefusal(name, failure);
                     if (told == null) {
                         return Future.failedFuture(failure);
                     }

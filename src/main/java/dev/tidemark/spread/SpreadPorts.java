@@ -34,7 +34,7 @@ public record SpreadPorts(
      * Longest wait for a page of a range, which a member may have to fetch from the tier. The call fails sooner if the
      * member has no owner.
      */
-    static final long PAGE_MS = 60_000;
+    public static final long PAGE_MS = 60_000;
 
     /** Lower limit of {@code holdMs}, because even reachable members need some time. */
     private static final long HOLD_MS_MIN = 1_000;
@@ -93,16 +93,16 @@ public record SpreadPorts(
     }
 
     /** Milliseconds that are left of a time that began at {@code sinceNs}. */
-    long leftMs(long sinceNs, long ms) {
+    public long leftMs(long sinceNs, long ms) {
         return ms - (clock.monotonicNs() - sinceNs) / 1_000_000;
     }
 
     /** True if a later attempt may succeed. */
-    static boolean isPassing(Throwable failure) {
+    public static boolean isRetryable(Throwable failure) {
         return failure instanceof Problem problem && problem.kind().retryable();
     }
 
-    static boolean is(Problem.Kind kind, Throwable failure) {
+    public static boolean is(Problem.Kind kind, Throwable failure) {
         return failure instanceof Problem problem && problem.kind() == kind;
     }
 }

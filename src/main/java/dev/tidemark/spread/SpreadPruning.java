@@ -63,7 +63,7 @@ public final class SpreadPruning {
             return sizes(stream, fileBytes, segmentBytes).compose(sizes -> {
                 Position segments = cut(each(sizes, Sizes::segments), limit, segmentBytes);
                 Position files = Position.max(segments, cut(each(sizes, Sizes::files), limit, fileBytes));
-                return tell(stream, new ArchiveCut(limit, files, segments));
+                return sendCut(stream, new ArchiveCut(limit, files, segments));
             });
         });
     }
@@ -76,7 +76,7 @@ public final class SpreadPruning {
                 .map(answers -> answers.stream().flatMap(Optional::stream).toList());
     }
 
-    private Future<Void> tell(SpreadStream stream, ArchiveCut cut) {
+    private Future<Void> sendCut(SpreadStream stream, ArchiveCut cut) {
         return stream.askAll(
                         ports.holdMs(),
                         member -> stream.call(member, ArchiveCalls.class, (calls, id) -> calls.prune(id, cut))

@@ -22,6 +22,8 @@ import dev.tidemark.read.Verification;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.retention.FoldRequests;
+import dev.tidemark.spread.merge.SpreadRange;
+import dev.tidemark.spread.merge.SpreadTail;
 import dev.tidemark.stream.Collected;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
@@ -92,10 +94,10 @@ public final class SpreadReads implements Reads, FoldRequests {
     }
 
     private static Future<Long> length(SpreadStream stream) {
-        return stream.standing(stream.ports.holdMs())
+        return stream.memberStates(stream.ports.holdMs())
                 .compose(standing -> standing.missing().isEmpty()
                         ? stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.lengthAbove(id, standing.expired()))
-                        : Future.failedFuture(stream.away(standing.missing())))
+                        : Future.failedFuture(stream.unreachableProblem(standing.missing())))
                 .map(lengths -> lengths.stream().mapToLong(Long::longValue).sum());
     }
 
@@ -158,7 +160,7 @@ public final class SpreadReads implements Reads, FoldRequests {
         return map.either(
                 name,
                 () -> whole.seam(name),
-                stream -> stream.standing(SEAM_MS)
+                stream -> stream.memberStates(SEAM_MS)
                         .compose(standing -> stream.earliest(standing, SEAM_MS).map(standing::seam)));
     }
 
@@ -210,13 +212,13 @@ public final class SpreadReads implements Reads, FoldRequests {
     public Future<Position> foldNow(StreamName name) {
         return map.either(name, () -> folds.foldNow(name), stream -> {
             long holdMs = stream.ports.holdMs();
-            return stream.standing(holdMs)
+            return stream.memberStates(holdMs)
                     .compose(standing -> stream.reach(standing, standing.newest(), holdMs))
                     .compose(reached -> stream.fromEach(MemberCalls::fold))
-                    .compose(folded -> stream.standing(holdMs))
+                    .compose(folded -> stream.memberStates(holdMs))
                     .compose(standing -> standing.missing().isEmpty()
                             ? Future.succeededFuture(standing.seam().watermark())
-                            : Future.failedFuture(stream.away(standing.missing())));
+                            : Future.failedFuture(stream.unreachableProblem(standing.missing())));
         });
     }
 }

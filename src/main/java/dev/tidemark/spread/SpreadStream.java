@@ -8,6 +8,8 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.spread.merge.PageSize;
+import dev.tidemark.spread.merge.SpreadPosition;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,19 +21,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the members of one spread stream, from any node. Holds no state; futures complete on the caller's context. */
-final class SpreadStream {
-    final Spread spread;
-    final SpreadPorts ports;
-    private final Runnable gone;
+public final class SpreadStream {
+    public final Spread spread;
+    public final SpreadPorts ports;
+    private final Runnable onDeleted;
 
-    /** @param gone runs if the stream turns out to be deleted */
-    SpreadStream(Spread spread, SpreadPorts ports, Runnable gone) {
+    /** @param onDeleted runs if the stream turns out to be deleted */
+    SpreadStream(Spread spread, SpreadPorts ports, Runnable onDeleted) {
         this.spread = spread;
         this.ports = ports;
-        this.gone = gone;
+        this.onDeleted = onDeleted;
     }
 
-    int members() {
+    public int members() {
         return spread.members();
     }
 
@@ -39,7 +41,7 @@ final class SpreadStream {
         return Spread.shardOf(spread.name(), member, ports.shards().count());
     }
 
-    <T> Future<T> call(int member, BiFunction<MemberCalls, StreamId, Future<T>> call) {
+    public <T> Future<T> call(int member, BiFunction<MemberCalls, StreamId, Future<T>> call) {
         return call(member, MemberCalls.class, call);
     }
 
@@ -52,13 +54,13 @@ final class SpreadStream {
      *
      * @param through inclusive; {@link Position#MAX} for the tail
      */
-    Future<ShardReads.Page> page(
+    public Future<ShardReads.Page> page(
             int member, Cursor after, Position through, PageSize size, boolean descending, View view, long waitMs) {
         return page(member, after, through, size, descending, view, null, waitMs);
     }
 
     /** @param filter see {@link ReadRequest#filter} */
-    Future<ShardReads.Page> page(
+    public Future<ShardReads.Page> page(
             int member,
             Cursor after,
             Position through,
@@ -86,7 +88,7 @@ final class SpreadStream {
                         ? Future.failedFuture(failure)
                         : ports.record(shard(0), spread.name()).compose(head -> {
                             if (!head.map(Spread::of).equals(Optional.of(spread))) {
-                                gone.run();
+                                onDeleted.run();
                                 return Future.failedFuture(
                                         Problem.notFound("stream '" + spread.name() + "' was deleted"));
                             }
@@ -103,7 +105,7 @@ final class SpreadStream {
      *
      * @param ask calls a member; returns null to leave that member out
      */
-    <T> Future<List<Optional<T>>> askAll(long timeoutMs, IntFunction<@Nullable Future<T>> ask) {
+    public <T> Future<List<Optional<T>>> askAll(long timeoutMs, IntFunction<@Nullable Future<T>> ask) {
         List<Future<Optional<T>>> asked = new ArrayList<>();
         for (int member = 0; member < members(); member++) {
             Future<T> answer = ask.apply(member);
@@ -111,7 +113,7 @@ final class SpreadStream {
                     answer == null
                             ? Future.succeededFuture(Optional.empty())
                             : answer.map(Optional::of)
-                                    .recover(failure -> SpreadPorts.isPassing(failure)
+                                    .recover(failure -> SpreadPorts.isRetryable(failure)
                                             ? Future.succeededFuture(Optional.empty())
                                             : Future.failedFuture(failure)));
         }
@@ -134,20 +136,20 @@ final class SpreadStream {
     }
 
     /** Sends the news to all members, and collects their states. */
-    Future<Standing> tell(MemberCalls.News news, long timeoutMs) {
+    Future<MemberStates> broadcast(MemberCalls.News news, long timeoutMs) {
         return askAll(timeoutMs, member -> call(member, (calls, id) -> calls.reach(id, news, 0)))
-                .map(states -> new Standing(spread, states));
+                .map(states -> new MemberStates(spread, states));
     }
 
-    Future<Standing> standing(long timeoutMs) {
-        return tell(MemberCalls.News.NONE, timeoutMs);
+    public Future<MemberStates> memberStates(long timeoutMs) {
+        return broadcast(MemberCalls.News.NONE, timeoutMs);
     }
 
     /**
      * Makes the order final up to a position that a member has reported, as far as the timeout allows. With an
      * acceptance window, only time makes the order final, so nothing waits.
      */
-    Future<Standing> reach(Standing before, Position newest, long timeoutMs) {
+    public Future<MemberStates> reach(MemberStates before, Position newest, long timeoutMs) {
         MemberCalls.News news = before.news(newest);
         long waitMs = spread.windowed() ? 0 : Math.max(1, Math.min(timeoutMs, ports.tailTimeoutMs()) * 3 / 4);
         return askAll(
@@ -159,13 +161,13 @@ final class SpreadStream {
     }
 
     /** Parses a request. A cursor counts as one of another generation only if the head has just confirmed this one. */
-    ReadRequest.Bounds parsed(Standing standing, Supplier<ReadRequest.Bounds> bounds) {
+    public ReadRequest.Bounds parsed(MemberStates standing, Supplier<ReadRequest.Bounds> bounds) {
         try {
             return bounds.get();
         } catch (Problem wrong) {
             throw wrong.kind() == Problem.Kind.GENERATION_CHANGED
                             && standing.unsure().contains(0)
-                    ? away(List.of(0))
+                    ? unreachableProblem(List.of(0))
                     : wrong;
         }
     }
@@ -174,7 +176,7 @@ final class SpreadStream {
      * The first event above the highest position that a member has pruned; a position below it if a member doesn't
      * respond in time.
      */
-    Future<Position> earliest(Standing standing, long timeoutMs) {
+    public Future<Position> earliest(MemberStates standing, long timeoutMs) {
         if (IntStream.range(0, members()).noneMatch(standing::hasExpired)) {
             return Future.succeededFuture(standing.earliest());
         }
@@ -192,7 +194,7 @@ final class SpreadStream {
     }
 
     /** The problem of a read that needs members which don't respond. */
-    Problem away(List<Integer> members) {
+    public Problem unreachableProblem(List<Integer> members) {
         return new Problem(
                         Problem.Kind.UNAVAILABLE,
                         "stream '" + spread.name()
@@ -205,8 +207,8 @@ final class SpreadStream {
      * may come from a node that has just lost its member. So the cursor is ahead only if all members find it beyond
      * their live logs; otherwise the failure asks the reader to retry.
      */
-    Future<Void> checkReached(Standing standing, Cursor cursor) {
-        SpreadPlace place = SpreadPlace.at(spread, cursor);
+    public Future<Void> checkReached(MemberStates standing, Cursor cursor) {
+        SpreadPosition place = SpreadPosition.at(spread, cursor);
         Position claimed = IntStream.range(0, members())
                 .filter(standing::has)
                 .mapToObj(member -> place.in(member).position())
@@ -215,7 +217,7 @@ final class SpreadStream {
             return Future.succeededFuture();
         }
         if (!standing.unsure().isEmpty()) {
-            return Future.failedFuture(away(standing.unsure()));
+            return Future.failedFuture(unreachableProblem(standing.unsure()));
         }
         Cursor asked = new Cursor(spread.generation(), claimed);
         return askAll(
@@ -228,11 +230,11 @@ final class SpreadStream {
                             .filter(member -> !areBehind.get(member).orElse(false))
                             .boxed()
                             .toList();
-                    return Future.failedFuture(doubted.isEmpty() ? ahead(standing) : away(doubted));
+                    return Future.failedFuture(doubted.isEmpty() ? ahead(standing) : unreachableProblem(doubted));
                 });
     }
 
-    private Problem ahead(Standing standing) {
+    private Problem ahead(MemberStates standing) {
         Cursor last = new Cursor(spread.generation(), standing.newest());
         return new Problem(
                         Problem.Kind.POSITION_AHEAD,

@@ -7,6 +7,8 @@ import dev.tidemark.read.View;
 import dev.tidemark.relay.Feed;
 import dev.tidemark.relay.Upstream;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.spread.merge.SpreadFeed;
+import dev.tidemark.spread.merge.SpreadStart;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 

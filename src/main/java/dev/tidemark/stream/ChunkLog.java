@@ -57,7 +57,7 @@ public final class ChunkLog {
      * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
      * the same size.
      */
-    private ChunkBuilder roomyActive(StreamSettings settings) {
+    private ChunkBuilder presizedActive(StreamSettings settings) {
         if (from == to || order != SliceMerge.Order.ID) {
             return active;
         }
@@ -77,7 +77,7 @@ public final class ChunkLog {
         }
         boolean begins = active.isEmpty();
         if (begins) {
-            active = roomyActive(settings);
+            active = presizedActive(settings);
         }
         active.add(event);
         return begins;
@@ -144,17 +144,17 @@ public final class ChunkLog {
     }
 
     /** Decides whether the oldest sealed chunk is released. */
-    public interface Leaving {
+    public interface ReleaseRule {
         /** @param freed heap bytes of the chunks that are already released */
-        boolean leaves(Chunk oldest, long freed);
+        boolean releases(Chunk oldest, long freed);
     }
 
     /** Releases the oldest sealed chunks, as long as {@code leaving} allows; returns their heap bytes. */
     @CanIgnoreReturnValue
-    public long release(Leaving leaving) {
+    public long release(ReleaseRule leaving) {
         long freed = 0;
         int first = from;
-        while (from < to && leaving.leaves(sealed[from], freed)) {
+        while (from < to && leaving.releases(sealed[from], freed)) {
             freed += sealed[from].heapBytes();
             sealedEvents -= sealed[from].count();
             from++;
@@ -174,7 +174,7 @@ public final class ChunkLog {
      *
      * @param ordinal ordinal of the newest event below the range
      */
-    public void nothingIsLeft(Gap range, long ordinal) {
+    public void lowerFloorAcross(Gap range, long ordinal) {
         if (floor.isAfter(range.from()) && !floor.isAfter(range.to())) {
             floor = range.from();
             floorOrdinal = ordinal;

@@ -163,7 +163,7 @@ public interface LiveStream {
     }
 
     /** True if the event loops of all its keepers were alive within this many milliseconds. Otherwise memory may be stale. */
-    default boolean isKept(long withinMs) {
+    default boolean areKeepersAlive(long withinMs) {
         return true;
     }
 
@@ -208,9 +208,9 @@ public interface LiveStream {
      *
      * @param events {@link Integer#MAX_VALUE} to keep all that {@code tail_capacity} allows, for as long as the stream has followers
      */
-    default void isReadTo(int events) {}
+    default void recordReadDepth(int events) {}
 
-    /** The largest number of events that {@link #isReadTo} has recorded lately. */
+    /** The largest number of events that {@link #recordReadDepth} has recorded lately. */
     default int readDepth() {
         return 0;
     }

@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * {@link dev.tidemark.event.id.Problem}.
  */
 public interface Streams {
-    /** The stream of that name, or null. The stream may have expired, so requests call {@link #use} or {@link #look} instead. */
+    /** The stream of that name, or null. The stream may have expired, so requests call {@link #use} or {@link #lookUp} instead. */
     @Nullable
     LiveStream find(StreamName name);
 
     /** The error to return instead of "not found" while another node may own these streams, and may have created new ones; otherwise null. */
-    default @Nullable Problem doubtOfOwner() {
+    default @Nullable Problem ownershipRefusal() {
         return null;
     }
 
@@ -45,20 +45,20 @@ public interface Streams {
 
     /** The failure of a request whose stream isn't here. */
     default Problem absent(StreamName name) {
-        return Objects.requireNonNullElseGet(doubtOfOwner(), () -> Problem.noStream(name));
+        return Objects.requireNonNullElseGet(ownershipRefusal(), () -> Problem.noStream(name));
     }
 
     /**
      * Finds a stream for a request; null if there is none. A stream whose {@code expire_after} is over is deleted first. The future never fails, and is
      * complete at once unless such an expiry is due.
      */
-    default Future<@Nullable LiveStream> look(StreamName name) {
+    default Future<@Nullable LiveStream> lookUp(StreamName name) {
         return Future.<@Nullable LiveStream>succeededFuture(find(name));
     }
 
-    /** The same as {@link #look}, and keeps the stream awake and in memory for a while. */
+    /** The same as {@link #lookUp}, and keeps the stream awake and in memory for a while. */
     default Future<@Nullable LiveStream> use(StreamName name) {
-        return look(name);
+        return lookUp(name);
     }
 
     /**
@@ -111,7 +111,7 @@ public interface Streams {
     }
 
     /** Like {@link #adopted}, but also has the fields that need a query to the source's Redis. */
-    default Future<Map<String, Object>> lookAtAdopted(LiveStream stream) {
+    default Future<Map<String, Object>> queryAdopted(LiveStream stream) {
         return Future.succeededFuture(adopted(stream));
     }
 

@@ -23,7 +23,7 @@ public interface StripeTails {
      *
      * @param newest not empty; the keeper keeps them only if they reach up to the events in its memory
      */
-    void found(LiveStream stream, List<Slice> newest);
+    void cacheTail(LiveStream stream, List<Slice> newest);
 
     /**
      * True if an append to an idle stream would come here: its keeper is connected to Redis, still has the prefix, and was alive within this

@@ -33,14 +33,14 @@ public final class DeletedNames {
             return Optional.empty();
         }
         Collection<List<Stored>> records =
-                Incarnation.records(TierListing.of(backup, false).objects());
+                BackupGeneration.records(TierListing.of(backup, false).objects());
         Map<Generation, Integer> folders = new HashMap<>();
         records.forEach(
                 ofOne -> Optional.ofNullable(StreamObjects.owning(ofOne.get(0).name()))
                         .map(StreamObjects::generation)
                         .ifPresent(generation -> folders.merge(generation, 1, Integer::sum)));
         List<StreamRecord> deleted = new ArrayList<>();
-        SideBySide.run(
+        ParallelRequests.run(
                 backup,
                 records.stream().filter(ofOne -> ofOne.size() > 1).toList(),
                 ofOne -> RecordText.parse(StreamObjects.text(backup, ofOne.get(ofOne.size() - 1))),
@@ -58,7 +58,7 @@ public final class DeletedNames {
      * The names of these streams, without hidden ones. If several streams share a name, each is shown with its
      * generation.
      */
-    static Optional<String> of(List<StreamRecord> deleted) {
+    public static Optional<String> of(List<StreamRecord> deleted) {
         Map<StreamName, Long> uses = deleted.stream()
                 .collect(Collectors.groupingBy(record -> record.id().name(), Collectors.counting()));
         NameList names = new NameList();
@@ -75,11 +75,11 @@ public final class DeletedNames {
     }
 
     /** The argument of {@code --with-deleted} that means exactly this stream. */
-    static String withGeneration(StreamRecord record) {
+    public static String withGeneration(StreamRecord record) {
         return record.id().name().value() + "@" + record.id().generation();
     }
 
-    static boolean expires(StreamRecord record) {
+    public static boolean expires(StreamRecord record) {
         return record.settings().containsKey(Setting.EXPIRE_AT)
                 || (record.settings().get(Setting.EXPIRE_AFTER) instanceof Long ms && ms != Units.NONE);
     }

@@ -2,7 +2,7 @@ package dev.tidemark.tier;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.BlockingCalls;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import dev.tidemark.tier.owner.Tombstones;
 import java.io.EOFException;
 import java.io.IOException;
@@ -85,7 +85,7 @@ public final class DirectoryStore implements ObjectStore {
             synchronized (this) {
                 Disk.createDirectories(Disk.directoryOf(to));
             }
-            Points.pass();
+            YieldPoints.pass();
             try {
                 Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
                 return;
@@ -164,7 +164,7 @@ public final class DirectoryStore implements ObjectStore {
                 try {
                     BasicFileAttributes file = Files.readAttributes(entry, BasicFileAttributes.class);
                     if (file.isDirectory()) {
-                        Points.pass();
+                        YieldPoints.pass();
                         collect(entry, prefix, found);
                     } else {
                         found.add(new Stored(name, file.size()));

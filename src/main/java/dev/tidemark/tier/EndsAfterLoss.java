@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * owner numbers new events from there. An upload of the previous owner may still arrive, with other events under the
  * same ordinals. These ends identify such a segment, so that all readers of the tier ignore it.
  *
- * <p>The ends are stored in a claim ({@link TierOwner#fixEnds}). The keys are digests of the folders' names, because a
+ * <p>The ends are stored in a claim ({@link TierOwner#storeEnds}). The keys are digests of the folders' names, because a
  * claim outlives deleted streams.
  *
  * <pre>

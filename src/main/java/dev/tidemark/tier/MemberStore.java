@@ -12,7 +12,7 @@ public record MemberStore(ObjectStore backup, int member) implements ObjectStore
     }
 
     /** The objects of one spread stream's member in this folder. */
-    TierListing listing(StreamId stream) throws IOException {
+    public TierListing listing(StreamId stream) throws IOException {
         return new TierListing(list(StreamObjects.of(stream).folder()), false);
     }
 

@@ -19,16 +19,16 @@ public interface ObjectStore {
     final class Refused extends IOException {
         private static final long serialVersionUID = 1L;
 
-        private final String answer;
+        private final String response;
 
-        Refused(String request, String answer, @Nullable Throwable cause) {
-            super(request + ": " + answer, cause);
-            this.answer = answer;
+        Refused(String request, String response, @Nullable Throwable cause) {
+            super(request + ": " + response, cause);
+            this.response = response;
         }
 
         /** The store's response, such as {@code 403 AccessDenied}. */
-        String answer() {
-            return answer;
+        String response() {
+            return response;
         }
     }
 

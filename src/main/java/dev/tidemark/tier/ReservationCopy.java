@@ -78,7 +78,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     /**
      * True if the copy's writer used this run of Redis.
      *
-     * @param run see {@code StoredEnds.history}
+     * @param run see {@code StoredEnds.runIds}
      */
     public boolean isOn(String run) {
         return exists() && runs.get(0).equals(digest(run));

@@ -102,7 +102,7 @@ final class S3Store implements ObjectStore {
     }
 
     private S3Client newClient() {
-        System.getProperties().putIfAbsent(KEPT_CONNECTIONS, Integer.toString(2 * SideBySide.THREADS));
+        System.getProperties().putIfAbsent(KEPT_CONNECTIONS, Integer.toString(2 * ParallelRequests.THREADS));
         S3ClientBuilder builder = S3Client.builder()
                 .region(region())
                 .httpClient(new SilenceLimit(newHttpClient(), silenceMax, Clock.system()))
@@ -123,7 +123,7 @@ final class S3Store implements ObjectStore {
                 UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(silenceMax);
         if (url.ca() != null) {
             try {
-                TrustManager[] trust = Authorities.trusting(url.ca());
+                TrustManager[] trust = TrustedCertificates.trusting(url.ca());
                 http.tlsTrustManagersProvider(() -> trust);
             } catch (IOException e) {
                 throw new UncheckedIOException(e.getMessage(), e);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The marker of a clean stop. It states that the tier has every event that a server acknowledged, and that the server
- * accepts no more. The marker is the content of a last claim ({@link TierOwner#leave}). So the claim of any next owner
+ * accepts no more. The marker is the content of a last claim ({@link TierOwner#markCleanStop}). So the claim of any next owner
  * invalidates it, even if that owner's version knows no markers.
  *
  * <pre>

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.backup.BackupCut;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -47,14 +48,14 @@ public record StreamObjects(String folder) {
     private static final String QUEUE = folderOf(StreamName.SHARED_QUEUE);
 
     /** The prefix of the objects of all collections' checkpoints. */
-    static final String CHECKPOINTS = ROOT + "!1fcollect!2f";
+    public static final String CHECKPOINTS = ROOT + "!1fcollect!2f";
 
     public static StreamObjects of(StreamId stream) {
         return new StreamObjects(folderOf(stream.name()) + stream.generation() + "/");
     }
 
     /** The prefix of the objects of all generations of a stream. */
-    static String folderOf(StreamName stream) {
+    public static String folderOf(StreamName stream) {
         return ROOT + stream.diskName().replace('%', '!').replace('~', '!') + "/";
     }
 
@@ -99,7 +100,7 @@ public record StreamObjects(String folder) {
     }
 
     /** Formats the number of an epoch or a record for a name. */
-    static String number(long n) {
+    public static String number(long n) {
         return String.format(Locale.ROOT, "%010d", n);
     }
 

@@ -116,7 +116,7 @@ public record Term(String claim, List<String> heirs) {
 
     /**
      * The part of a claim's name that identifies its server. One server may store several claims; see {@link
-     * TierOwner#fixEnds}.
+     * TierOwner#storeEnds}.
      */
     private static String serverOf(String claim) {
         return claim.substring(claim.indexOf('_') + 1);

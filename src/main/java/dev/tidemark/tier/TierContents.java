@@ -7,6 +7,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.ObjectStore.Stored;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentCodec;
@@ -25,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * @param claims the claims of the owners, oldest first. They were listed before the streams.
  * @param streams the streams that a start from this tier would have
  */
-public record TierContents(List<Stored> claims, List<Held> streams) {
+public record TierContents(List<Stored> claims, List<StoredStream> streams) {
     /**
      * A stream in a tier.
      *
      * @param objects its newest record, its newest pruning marker, and the segments that a start would use
      * @param newest the last of these segments; null if there is none
      */
-    public record Held(
+    public record StoredStream(
             StreamRecord record,
             List<Stored> objects,
             @Nullable Stored newest) {}
@@ -47,8 +48,8 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
         TierListing listing = TierListing.of(store, false);
         Map<String, Stored> lastInFolder = new HashMap<>();
         listing.objects().forEach(object -> lastInFolder.put(StreamObjects.folderOf(object.name()), object));
-        List<Held> streams = new ArrayList<>();
-        for (Restore.Backed stream :
+        List<StoredStream> streams = new ArrayList<>();
+        for (Restore.BackedUpStream stream :
                 new Restore(store, restored -> {}).streams(listing, UnaryOperator.identity(), record -> 0)) {
             StreamObjects names = StreamObjects.of(stream.record().id());
             List<Stored> objects = new ArrayList<>();
@@ -60,7 +61,7 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
             }
             SegmentChain segments = stream.segments();
             segments.parts().forEach(part -> objects.add(part.object()));
-            streams.add(new Held(
+            streams.add(new StoredStream(
                     stream.record(),
                     objects,
                     segments.isEmpty() ? null : segments.last().object()));
@@ -93,7 +94,7 @@ public record TierContents(List<Stored> claims, List<Held> streams) {
     /** The ends of the streams according to their newest segments, with as much detail as a {@link StopMark} needs. */
     public Map<StreamId, ArchiveCount> ends(ObjectStore store) throws IOException {
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
-        SideBySide.run(
+        ParallelRequests.run(
                 store,
                 streams,
                 stream -> Map.entry(stream.record().id(), end(store, stream.newest())),

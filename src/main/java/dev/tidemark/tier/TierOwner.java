@@ -86,7 +86,7 @@ public final class TierOwner {
     }
 
     private String server(String id) {
-        return isAppointed() ? appointed(shardEpoch, id) : id;
+        return isOfCluster() ? appointed(shardEpoch, id) : id;
     }
 
     /** The part of a claim's name that identifies a shard's server. */
@@ -94,18 +94,18 @@ public final class TierOwner {
         return String.format(Locale.ROOT, "%019d-%s", shardEpoch, id);
     }
 
-    /** The term that {@link #succeed} has begun. */
+    /** The term that {@link #claimAfter} has begun. */
     public Term term() {
         return new Term(name, List.of());
     }
 
     /** True if a cluster has chosen this owner and assigned it an epoch. False for a single server. */
-    public boolean isAppointed() {
+    public boolean isOfCluster() {
         return shardEpoch > 0;
     }
 
     /** True if the last owner of a store was a shard's server. */
-    static boolean wasAppointed(ObjectStore store) throws IOException {
+    public static boolean wasAppointed(ObjectStore store) throws IOException {
         return wasAppointed(claims(store));
     }
 
@@ -172,8 +172,8 @@ public final class TierOwner {
     }
 
     private TierListing list() throws IOException {
-        TierListing all = TierListing.of(store, isAppointed());
-        EndsAfterLoss ends = isAppointed() ? fixedEnds(store, claims) : EndsAfterLoss.NONE;
+        TierListing all = TierListing.of(store, isOfCluster());
+        EndsAfterLoss ends = isOfCluster() ? fixedEnds(store, claims) : EndsAfterLoss.NONE;
         Map<Boolean, List<ObjectStore.Stored>> byLate =
                 all.objects().stream().collect(Collectors.partitioningBy(ends::isLate));
         late = byLate.getOrDefault(true, List.of());
@@ -199,11 +199,11 @@ public final class TierOwner {
 
     /**
      * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Call it before any upload. Redis
-     * must have confirmed the ownership after {@link #succeed}, or this claim could override a successor's.
+     * must have confirmed the ownership after {@link #claimAfter}, or this claim could override a successor's.
      *
      * @param ofAllFolders see {@link EndsAfterLoss}
      */
-    public void fixEnds(boolean ofAllFolders) throws IOException {
+    public void storeEnds(boolean ofAllFolders) throws IOException {
         String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders);
         check();
         name = after(name, server);
@@ -265,7 +265,7 @@ public final class TierOwner {
                 .toList();
     }
 
-    static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
+    public static List<ObjectStore.Stored> claims(ObjectStore store) throws IOException {
         return claimsIn(store.list(OWNERS));
     }
 
@@ -280,7 +280,7 @@ public final class TierOwner {
     }
 
     /** Stores this server's claim, with the number after that of {@code newest}, the result of {@link #newest}. */
-    public void succeed(String newest) throws IOException {
+    public void claimAfter(String newest) throws IOException {
         name = after(newest, server);
         store.putText(name, EMPTY, data.resolve("owner.part"));
     }
@@ -295,7 +295,7 @@ public final class TierOwner {
      *
      * @throws IOException if another server owns the tier by now
      */
-    public void leave(StopMark mark) throws IOException {
+    public void markCleanStop(StopMark mark) throws IOException {
         String newest = newest();
         if (!newest.equals(name)) {
             throw lostTo(newest);
@@ -332,26 +332,26 @@ public final class TierOwner {
         String newest = newest();
         StopMark mark = newestMark(isWhole);
         if (mark != null) {
-            succeed(newest);
+            claimAfter(newest);
         }
         return mark;
     }
 
     /**
      * Makes sure that this server has the newest claim, and returns its epoch. A single server stores a new claim at
-     * each start, which overrides a late marker of its last stop. A shard's server has called {@link #succeed} at its
+     * each start, which overrides a late marker of its last stop. A shard's server has called {@link #claimAfter} at its
      * start, and never takes the tier back.
      */
     public long begin(String newest) throws IOException {
         if (name.isEmpty() || !newest.equals(name)) {
-            if (isAppointed()) {
+            if (isOfCluster()) {
                 throw lostTo(newest);
             }
             String outdated = whyOutdated();
             if (!outdated.isEmpty()) {
                 throw new IOException(outdated);
             }
-            succeed(newest);
+            claimAfter(newest);
         }
         return epochOf(name);
     }
@@ -378,9 +378,9 @@ public final class TierOwner {
     }
 
     /** Records in a single server's data directory that it has owned a tier, for {@link #whyOutdated}. */
-    public void remember() {
+    public void recordOwnership() {
         try {
-            if (!isAppointed()) {
+            if (!isOfCluster()) {
                 Disk.replace(data.resolve(OWNED), server + "\n", true);
             }
         } catch (IOException e) {
@@ -409,7 +409,7 @@ public final class TierOwner {
         }
         claimIsGone = !last.equals(name);
         if (claimIsGone) {
-            throw isAppointed()
+            throw isOfCluster()
                     ? lostTo(last)
                     : new IOException(
                             (last.isEmpty() ? "the tier is empty" : "the tier has lost this server's claim")
@@ -422,6 +422,6 @@ public final class TierOwner {
                 claim.isEmpty()
                         ? "the tier is empty: perhaps its disk isn't mounted"
                         : "another server has taken the tier over (" + claim + "): nothing more is copied"
-                                + (isAppointed() ? "" : "; give each server a prefix of its own"));
+                                + (isOfCluster() ? "" : "; give each server a prefix of its own"));
     }
 }

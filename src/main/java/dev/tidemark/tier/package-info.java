@@ -5,7 +5,7 @@
  *
  * <p><b>Threads.</b> Every call to a store blocks, so none belongs on an event loop. {@code sync.TierSync} takes calls
  * from any thread. It has one worker for a shard's uploads, and a pool for reads. A backup or a restore runs on its
- * caller's thread. {@code SideBySide} spreads the requests for many streams over further threads.
+ * caller's thread. {@code ParallelRequests} spreads the requests for many streams over further threads.
  *
  * <p><b>Words.</b> A <i>claim</i> is an object by which a server becomes a tier's owner, and the claim's number is the
  * owner's <i>epoch</i>. A stream's <i>record</i> is its stored settings and attributes, and a <i>tombstone</i> is the
@@ -14,8 +14,8 @@
  * <p><b>Reading order.</b> Begin with {@code ObjectStore}, the contract of {@code DirectoryStore} and {@code S3Store}.
  * {@code StreamObjects} draws the layout, and {@code segment.SegmentCodec} a segment. {@code TierOwner} has the claims.
  * {@code owner.Tier} and {@code owner.TierUpload} read and write a tier, and {@code sync.TierSync} schedules that.
- * {@code Restore} fills a data directory. {@code BackupJob} and {@code Backup} write a backup, and {@code BackupCheck}
- * verifies one. {@code Term}, {@code ReservationCopy} and {@code EndsAfterLoss} serve clusters only.
+ * The package {@code backup} writes and verifies backups, and fills a data directory.
+ * {@code Term}, {@code ReservationCopy} and {@code EndsAfterLoss} serve clusters only.
  *
  * <p><b>Invariants.</b> Segments and records are stored whole or not at all, and never changed. The highest claim owns
  * the tier. An upload counts only after a later listing of the claims has shown no successor. One listing confirms a

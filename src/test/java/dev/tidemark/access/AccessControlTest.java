@@ -78,7 +78,7 @@ class AccessControlTest {
 
     private static void lookUntil(AccessControl access, Callable<Boolean> reached) {
         Waiting.await().pollInterval(Duration.ofMillis(5)).until(() -> {
-            access.look();
+            access.reload();
             return reached.call();
         });
     }
@@ -92,9 +92,9 @@ class AccessControlTest {
         String token = NEW.token("ES256", CLAIMS);
         for (int i = 1; i < KeySetDownload.PAUSE_SECONDS_MIN; i++) {
             pass(1);
-            Problem refused = assertThrows(Problem.class, access.caller(token)::mustBeKnown);
+            Problem refused = assertThrows(Problem.class, access.caller(token)::requireKnown);
             assertTrue(refused.getMessage().contains("none for its kid"), refused.getMessage());
-            access.look();
+            access.reload();
         }
         pass(1);
         lookUntil(access, () -> access.caller(token).isKnown());
@@ -134,7 +134,7 @@ class AccessControlTest {
         pass(KeySetDownload.PAUSE_SECONDS_MIN);
         lookUntil(access, () -> downloads.get() == 4);
         pass(KeySetDownload.TIMEOUT_SECONDS);
-        access.look();
+        access.reload();
         assertTrue(access.warnings().toString().contains("no whole answer within 10 s"));
         assertTrue(caller.isKnown());
 
@@ -150,14 +150,14 @@ class AccessControlTest {
         Caller caller = new AccessControl(file, null, vertx, clock).caller(token);
         StreamName jobs = new StreamName("jobs/mail");
 
-        caller.must(Right.CONSUME, jobs);
-        caller.must(Right.READ, jobs);
+        caller.require(Right.CONSUME, jobs);
+        caller.require(Right.READ, jobs);
         assertEquals(List.of("logs", "jobs/"), caller.readable());
-        assertThrows(Problem.class, () -> caller.must(Right.WRITE, jobs));
-        assertThrows(Problem.class, () -> caller.must(Right.ADMIN, jobs));
+        assertThrows(Problem.class, () -> caller.require(Right.WRITE, jobs));
+        assertThrows(Problem.class, () -> caller.require(Right.ADMIN, jobs));
         assertEquals(
                 "this token has no right to consume stream 'logs'",
-                assertThrows(Problem.class, () -> caller.must(Right.CONSUME, new StreamName("logs")))
+                assertThrows(Problem.class, () -> caller.require(Right.CONSUME, new StreamName("logs")))
                         .detail());
     }
 
@@ -167,7 +167,7 @@ class AccessControlTest {
         String token = new TokensFile(file).create("a", Rights.ALL, Tokens.NEVER);
         AccessControl access = new AccessControl(file, null, vertx, clock);
         Files.write(file, new byte[] {'#', (byte) 0xff});
-        access.look();
+        access.reload();
         assertTrue(access.caller(token).isKnown());
         assertEquals(
                 List.of(
@@ -176,14 +176,14 @@ class AccessControlTest {
                 access.warnings());
 
         Files.writeString(file, "b: {sha256: &self [[*self]]}\n" + "# left\n".repeat(20_000));
-        access.look();
+        access.reload();
         assertFalse(access.caller(token).isKnown());
         assertEquals(
                 List.of("auth.tokens_file: token 'b' is left out: sha256 must be 64 hexadecimal digits in quotes"),
                 access.warnings());
 
         Files.writeString(file, "---\n# tokens\n{{{ garbage\n\t: :");
-        access.look();
+        access.reload();
         assertTrue(access.warnings().toString().contains("line 3 is left out"), access.warnings()::toString);
     }
 

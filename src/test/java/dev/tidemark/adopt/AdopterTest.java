@@ -33,7 +33,7 @@ class AdopterTest {
     private final FakeClock clock = FakeClock.atStart();
     private final SimulatedLoop loop = new SimulatedLoop(clock);
     private final FakeSource source = new FakeSource(loop);
-    private final FakeTakeIn takeIn = new FakeTakeIn();
+    private final FakeAdoptedWriter takeIn = new FakeAdoptedWriter();
     private final Adopter adopter =
             new Adopter(source, takeIn, takeIn, SafeMark.NOT_NEEDED, clock, loop, EVENT_BYTES_MAX);
     private long nextMs = 1_718_000_000_000L;
@@ -196,7 +196,7 @@ class AdopterTest {
     void keysThatExpireWhileTheyWaitForARuleAreCountedAndTold() {
         Adopter ruled = new Adopter(source, takeIn, takeIn, SafeMark.NOT_NEEDED, clock, loop, EVENT_BYTES_MAX);
         Promise<Void> disk = Promise.promise();
-        KeyFinder.Found slowly = (name, key) -> disk.future().map(ready -> {
+        KeyFinder.Listener slowly = (name, key) -> disk.future().map(ready -> {
             ruled.adopt(takeIn.create(key, NO_WINDOW), new Adoption(name, key));
             return true;
         });

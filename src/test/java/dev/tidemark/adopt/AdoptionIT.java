@@ -46,7 +46,7 @@ class AdoptionIT {
             for i = 1, ARGV[2] do redis.call('XADD', KEYS[1], 'MAXLEN', ARGV[3], '*', 'n', ARGV[1] + i) end""";
 
     private final Vertx vertx = Vertx.vertx();
-    private final FakeTakeIn takeIn = new FakeTakeIn();
+    private final FakeAdoptedWriter takeIn = new FakeAdoptedWriter();
     private RedisProcess redis;
     private AdoptVerticle verticle;
 
@@ -79,7 +79,7 @@ class AdoptionIT {
                     adopt(key, Map.of());
                     return Future.succeededFuture(true);
                 },
-                new LeftKeys(Path.of("target", "no-left-keys")),
+                new IgnoredKeys(Path.of("target", "no-left-keys")),
                 SafeMark.NOT_NEEDED,
                 Clock.system(),
                 "tidemark:",

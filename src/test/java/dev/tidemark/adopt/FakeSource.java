@@ -182,7 +182,7 @@ final class FakeSource implements SourceLink.Connector {
         }
 
         @Override
-        public Future<@Nullable SourceKey> look(String key, @Nullable Position anchor, int count) {
+        public Future<@Nullable SourceKey> readFull(String key, @Nullable Position anchor, int count) {
             return later(key, () -> {
                 onLook.run();
                 ModelKey found = keys.get(key);
@@ -191,7 +191,7 @@ final class FakeSource implements SourceLink.Connector {
         }
 
         @Override
-        public Future<@Nullable SourceKey> glance(String key, Position anchor, int count) {
+        public Future<@Nullable SourceKey> readBrief(String key, Position anchor, int count) {
             return later(key, () -> {
                 ModelKey found = keys.get(key);
                 return found == null ? null : found.answer(anchor, count);
@@ -217,8 +217,8 @@ final class FakeSource implements SourceLink.Connector {
         }
 
         @Override
-        public Future<Found> scan(String pattern, String cursor) {
-            return Future.succeededFuture(new Found(List.copyOf(keys.keySet()), "0"));
+        public Future<ScanPage> scan(String pattern, String cursor) {
+            return Future.succeededFuture(new ScanPage(List.copyOf(keys.keySet()), "0"));
         }
 
         @Override

@@ -8,7 +8,7 @@ import dev.tidemark.event.id.EntryCount;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.SourceEntry;
 import dev.tidemark.livelog.SourceKey;
-import dev.tidemark.stream.TakeIn;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,9 +54,9 @@ class PollRulesTest {
         private int number;
 
         /** The history that the reader has now. */
-        private final List<TakeIn.Entry> events = new ArrayList<>();
+        private final List<AdoptedWriter.Entry> events = new ArrayList<>();
 
-        private Place at = Place.START;
+        private ReadPosition at = ReadPosition.START;
         private boolean groupMade;
 
         History(long seed) {
@@ -95,7 +95,7 @@ class PollRulesTest {
             } else if (what < 13) {
                 poll();
             } else if (what == 13) {
-                at = Place.behind(events.isEmpty() ? null : events.get(events.size() - 1));
+                at = ReadPosition.after(events.isEmpty() ? null : events.get(events.size() - 1));
                 log.add("restart");
             } else {
                 disturb(what);
@@ -158,8 +158,8 @@ class PollRulesTest {
             int count = 2 + random.nextInt(6);
             Anchor anchor = at.anchor();
             if (key != null && anchor != null && random.nextBoolean()) {
-                Verdict verdict = PollRules.ofGlance(at, key.answer(anchor.id(), count));
-                if (verdict.kind() == Verdict.Kind.TAKE) {
+                PollResult verdict = PollRules.ofShortPoll(at, key.answer(anchor.id(), count));
+                if (verdict.kind() == PollResult.Kind.TAKE) {
                     log.add("short poll: " + verdict);
                     take(verdict, false);
                     return;
@@ -168,10 +168,10 @@ class PollRulesTest {
             SourceKey answer = key == null ? null : key.answer(anchor == null ? null : anchor.id(), count);
             boolean ours = PollRules.asksForOlder(at, answer) && has(answer.older());
             boolean isOther = groupMade && answer != null && !answer.hasGroup(GROUP);
-            Verdict verdict = PollRules.ofKey(at, answer, ours, isOther);
+            PollResult verdict = PollRules.ofKey(at, answer, ours, isOther);
             log.add("full poll: " + verdict);
-            if (verdict.kind() != Verdict.Kind.TAKE) {
-                if (verdict.kind() == Verdict.Kind.START_ANEW) {
+            if (verdict.kind() != PollResult.Kind.TAKE) {
+                if (verdict.kind() == PollResult.Kind.START_ANEW) {
                     events.clear();
                     groupMade = false;
                 }
@@ -179,8 +179,8 @@ class PollRulesTest {
                 return;
             }
             // With an older entry of ours in it, it is the same key that came back with less.
-            take(verdict, (isOther || at.away()) && answer.older() == null);
-            if (answer.counts() && !answer.page().full() && !at.away() && EntryCount.isKnown(at.next())) {
+            take(verdict, (isOther || at.wasAbsent()) && answer.older() == null);
+            if (answer.counts() && !answer.page().full() && !at.wasAbsent() && EntryCount.isKnown(at.next())) {
                 assertEquals(0, EntryCount.since(at.next() - 1, answer.added()), "the ordinals left the counter");
             }
             if (grouped) {
@@ -196,12 +196,12 @@ class PollRulesTest {
         }
 
         /** @param replaced true if the reader could know that another key has the name now */
-        private void take(Verdict verdict, boolean replaced) {
+        private void take(PollResult verdict, boolean replaced) {
             for (int i = 0; i < verdict.entries().size(); i++) {
                 SourceEntry entry = verdict.entries().get(i);
-                TakeIn.Entry event = new TakeIn.Entry(entry.id(), verdict.ordinal(i), entry.payload());
+                AdoptedWriter.Entry event = new AdoptedWriter.Entry(entry.id(), verdict.ordinal(i), entry.payload());
                 if (!events.isEmpty()) {
-                    TakeIn.Entry newest = events.get(events.size() - 1);
+                    AdoptedWriter.Entry newest = events.get(events.size() - 1);
                     assertTrue(event.id().isAfter(newest.id()) && event.ordinal() > newest.ordinal());
                     if (i == 0) {
                         judge(newest, entry, verdict.place(), replaced);
@@ -213,7 +213,7 @@ class PollRulesTest {
         }
 
         /** Looks at two neighbours in the history: is it told if there were entries between them? */
-        private void judge(TakeIn.Entry newest, SourceEntry next, Place place, boolean replaced) {
+        private void judge(AdoptedWriter.Entry newest, SourceEntry next, ReadPosition place, boolean replaced) {
             long missing = EntryCount.between(newest.ordinal(), place.next());
             assertTrue(place.lost() || missing <= 0, "numbers are missing without a loss");
             int from = indexOf(newest.payload());

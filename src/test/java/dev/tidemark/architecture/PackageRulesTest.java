@@ -250,7 +250,8 @@ class PackageRulesTest {
 
     /**
      * A package inside a package is private to it. {@code server} and {@code shard} may see everything, because they put the parts together, and {@code cli}
-     * and {@code junit} what belongs to the two that they stand on. {@code event} is the language of all.
+     * and {@code junit} what belongs to the two that they stand on. {@code event} is the language of all, and {@code tier.backup} is
+     * open to the users of {@code tier}.
      */
     @ArchTest
     static final ArchRule INNER_PACKAGES_ARE_PRIVATE = classes()
@@ -278,6 +279,7 @@ class PackageRulesTest {
                         JavaClass used = dependency.getTargetClass().getBaseComponentType();
                         if (isInner(used)
                                 && !maySee(top(user), top(used))
+                                && !used.getPackageName().equals("dev.tidemark.tier.backup")
                                 && SEEN_BY_ALL.stream().noneMatch(used::isEquivalentTo)) {
                             events.add(SimpleConditionEvent.violated(user, dependency.getDescription()));
                         }
@@ -463,7 +465,7 @@ class PackageRulesTest {
 
     @ArchTest
     static final ArchRule ONLY_THE_OWNER_RECORDS_A_LOSS =
-            onlyCalledBy("keeper[.]stripe[.]LossRecord", StreamLosses.class, "store");
+            onlyCalledBy("keeper[.]stripe[.]LossRecorder", StreamLosses.class, "store");
 
     @ArchTest
     static final ArchRule ONLY_THE_OWNER_NOTES_A_FINISH =

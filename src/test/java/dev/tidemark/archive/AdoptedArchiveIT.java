@@ -106,7 +106,7 @@ class AdoptedArchiveIT {
             model.addAll(slice);
             int killedAfter = random.nextInt(12);
             for (ArchiveAppender archive : both()) {
-                archive.prove();
+                archive.verify();
                 archive.append(List.of(Sample.chunk(GENERATION, slice).slice()));
                 if (killedAfter > 0) {
                     archive.force();
@@ -229,11 +229,11 @@ class AdoptedArchiveIT {
                     stream.path().resolve(ArchiveFiles.rollFiles(root, RECORD).get(0));
             Path older = Files.copy(file, root.resolve("older"));
             fold(stream, GENERATION, counted(11, 10));
-            assertFalse(archive.look(RECORD));
-            assertFalse(archive.look(RECORD), "nothing changed");
+            assertFalse(archive.quickCheck(RECORD));
+            assertFalse(archive.quickCheck(RECORD), "nothing changed");
             Files.copy(older, file, StandardCopyOption.REPLACE_EXISTING);
-            assertTrue(archive.look(RECORD));
-            assertEquals(new Position(10, 1), stream.prove());
+            assertTrue(archive.quickCheck(RECORD));
+            assertEquals(new Position(10, 1), stream.verify());
         }
     }
 }

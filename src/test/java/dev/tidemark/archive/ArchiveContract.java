@@ -52,7 +52,7 @@ public abstract class ArchiveContract {
     }
 
     public static void fold(ArchiveAppender archive, Generation generation, List<Event> events) {
-        assertEquals(archive.prove(), archive.readableThrough());
+        assertEquals(archive.verify(), archive.readableThrough());
         archive.append(List.of(Sample.chunk(generation, events).slice()));
         archive.force();
         archive.publish(events.get(events.size() - 1).id());
@@ -354,7 +354,7 @@ public abstract class ArchiveContract {
             assertEquals(List.of(6L, 7L, 8L, 4L, 9L), ordinals);
             assertEquals(9, found.last());
             assertEquals(at(21, 0), found.lastEntry());
-            assertEquals(null, found.untold());
+            assertEquals(null, found.unreportedLoss());
             assertEquals(at(20, 0), each.entryOf(0, 4, at(2, 0)));
             assertEquals(Position.ZERO, each.entryOf(0, 1, at(2, 0)));
             assertEquals(Map.of(), each.ordinalsAbove(at(21, 0)));
@@ -412,11 +412,11 @@ public abstract class ArchiveContract {
         Gap gap = new Gap(at(1, 0), at(9, 0), Gap.Reason.LOST);
         assertEquals(
                 gap,
-                Objects.requireNonNull(next.ordinalsAbove(Position.ZERO).get(0)).untold());
+                Objects.requireNonNull(next.ordinalsAbove(Position.ZERO).get(0)).unreportedLoss());
         fold(next, List.of(event(at(10, 0), 4)));
         assertEquals(
                 null,
-                Objects.requireNonNull(next.ordinalsAbove(Position.ZERO).get(0)).untold());
+                Objects.requireNonNull(next.ordinalsAbove(Position.ZERO).get(0)).unreportedLoss());
         assertEquals(List.of(gap), readAll(next).gaps());
     }
 

@@ -284,7 +284,7 @@ class ArchiveDamageIT {
         Files.delete(ArchiveFiles.file(root, 2));
         assertThrows(ArchiveException.class, () -> readAll(archive), "the live log may still have it");
         List<Event> more = run(2 * DAY_MS + 510, 301, 10);
-        assertEquals(events.get(199).id(), archive.prove(), "what is left");
+        assertEquals(events.get(199).id(), archive.verify(), "what is left");
         assertEquals(events.get(299).id(), archive.watermark(), "W doesn't go back");
         assertEquals(200, archive.end().lastOrdinal(0));
         Gap lost = new Gap(events.get(199).id(), more.get(0).id().previous(), Gap.Reason.LOST);

@@ -176,7 +176,7 @@ class ArchiveFaultIT {
         List<Event> next = run(2 * DAY_MS + 50, 251, 50);
         archive.append(slices(next));
         assertEquals(ArchiveException.Kind.IO, failure(archive::force));
-        assertEquals(Position.ZERO, archive.prove(), "nothing is left");
+        assertEquals(Position.ZERO, archive.verify(), "nothing is left");
         disk.full = true;
         for (int i = 0; i < 2; i++) {
             assertEquals(ArchiveException.Kind.DISK_FULL, failure(() -> archive.append(slices(next))));
@@ -187,7 +187,7 @@ class ArchiveFaultIT {
         }
         disk.full = false;
         assertEquals(
-                at(2 * DAY_MS + 49, 0), archive.prove(), "what was written before the force failed is folded again");
+                at(2 * DAY_MS + 49, 0), archive.verify(), "what was written before the force failed is folded again");
         fold(archive, next);
         all.addAll(next);
         assertSame(all, readAll(archive).events());
@@ -209,7 +209,7 @@ class ArchiveFaultIT {
             byte[] older = ArchiveFiles.read(ArchiveFiles.file(there, 0), 0, 1 << 20);
             all.addAll(run(100, 101, 30));
             fold(archive, all.subList(100, 130));
-            assertEquals(at(129, 0), archive.prove());
+            assertEquals(at(129, 0), archive.verify());
             ArchiveFiles.write(ArchiveFiles.file(there, 0), 0, older);
             List<Event> next = run(rolls ? DAY_MS : 130, 131, 50);
             assertThrows(
@@ -219,7 +219,7 @@ class ArchiveFaultIT {
                         archive.force();
                     },
                     "it doesn't continue what is there now");
-            assertEquals(at(99, 0), archive.prove(), "what is left");
+            assertEquals(at(99, 0), archive.verify(), "what is left");
             fold(archive, all.subList(100, 130));
             fold(archive, next);
             all.addAll(next);
@@ -243,7 +243,7 @@ class ArchiveFaultIT {
         archive.append(slices(next));
         ArchiveFiles.zero(file, lost, ArchiveFiles.find(file, "{\"n\":130}") - lost);
         assertEquals(ArchiveException.Kind.DAMAGED, failure(archive::force));
-        assertEquals(at(99, 0), archive.prove(), "what is left");
+        assertEquals(at(99, 0), archive.verify(), "what is left");
         fold(archive, all.subList(100, 130));
         fold(archive, next);
         all.addAll(next);

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.StreamArchive;
@@ -29,6 +28,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -241,29 +241,29 @@ class BlocksIT {
                 .takeWhile(part -> part.count() > 0)
                 .toList();
         return new CopiedBlocks() {
-            private @Nullable Place at(int part) {
-                return part < 0 || part >= parts.size() ? null : new Place(0, part);
+            private @Nullable Address at(int part) {
+                return part < 0 || part >= parts.size() ? null : new Address(0, part);
             }
 
             @Override
-            public @Nullable Place placeAfter(Position position) {
+            public @Nullable Address addressAfter(Position position) {
                 return at((int) parts.stream()
                         .filter(part -> !part.last().isAfter(position))
                         .count());
             }
 
             @Override
-            public @Nullable Place next(Place place) {
+            public @Nullable Address next(Address place) {
                 return at(place.block() + 1);
             }
 
             @Override
-            public @Nullable Place previous(Place place) {
+            public @Nullable Address previous(Address place) {
                 return at(place.block() - 1);
             }
 
             @Override
-            public byte[] read(Place place) {
+            public byte[] read(Address place) {
                 return parts.get(place.block()).excerpts();
             }
         };
@@ -375,7 +375,7 @@ class BlocksIT {
         // The first excerpt is a waypoint.
         assertLacks(archive, events, 10, 15);
         assertEquals(1, findings(archive).size(), () -> findings(archive).toString());
-        assertTrue(archive.mend(Sample.slices(events)));
+        assertTrue(archive.repairHoles(Sample.slices(events)));
         assertSame(events, readAll(archive).events());
     }
 
@@ -555,11 +555,11 @@ class BlocksIT {
         for (int lacking : List.of(0, 20 * EACH + 250, 60 * EACH - 1)) {
             List<Event> fewer = new ArrayList<>(events);
             fewer.remove(lacking);
-            assertFalse(archive.mend(Sample.slices(fewer)));
+            assertFalse(archive.repairHoles(Sample.slices(fewer)));
         }
         assertArrayEquals(before, ArchiveFiles.read(ArchiveFiles.file(root, 0), 0, 1 << 20));
 
-        assertTrue(archive.mend(Sample.slices(events)));
+        assertTrue(archive.repairHoles(Sample.slices(events)));
         List<Event> all = Sample.run(0, 1, 61 * EACH);
         fold(archive, ofBlock(all, 60));
         for (StreamArchive whole : List.of(archive, files.open(root))) {
@@ -577,7 +577,7 @@ class BlocksIT {
         List<Event> later = Sample.run(1_000, EACH + 6, EACH);
         fold(archive, later);
         ArchiveFiles.flip(ArchiveFiles.file(root, 0), placeOf(later) - 50);
-        assertFalse(archive.mend(
+        assertFalse(archive.repairHoles(
                 Sample.slices(Stream.concat(events.stream(), later.stream()).toList())));
         assertEquals(1, readAll(archive).gaps().size());
     }

@@ -339,7 +339,7 @@ public final class MemoryArchive implements ArchiveAppender {
     }
 
     @Override
-    public synchronized long provenOrdinal(int stripe) {
+    public synchronized long verifiedOrdinal(int stripe) {
         return provenOrdinals.getOrDefault(stripe, 0L);
     }
 
@@ -425,7 +425,7 @@ public final class MemoryArchive implements ArchiveAppender {
     }
 
     @Override
-    public synchronized Position prove() {
+    public synchronized Position verify() {
         live();
         throwIfAway();
         if (lost) {
@@ -530,12 +530,11 @@ public final class MemoryArchive implements ArchiveAppender {
     @Override
     public synchronized Map<Integer, ArchivedOrdinals> ordinalsAbove(Position after) {
         throwIfLost();
-        Map<Integer, ArchivedOrdinals.Collected> found = new TreeMap<>();
+        Map<Integer, ArchivedOrdinals.Builder> found = new TreeMap<>();
         for (Item item : above(after)) {
-            ArchivedOrdinals.Collected stripe =
-                    found.computeIfAbsent(item.stripe, s -> new ArchivedOrdinals.Collected());
+            ArchivedOrdinals.Builder stripe = found.computeIfAbsent(item.stripe, s -> new ArchivedOrdinals.Builder());
             if (item.event != null) {
-                found.values().forEach(ArchivedOrdinals.Collected::told);
+                found.values().forEach(ArchivedOrdinals.Builder::eventFollows);
                 stripe.event(item.event.ordinal(), item.event.entry());
             } else if (item.missing != null) {
                 stripe.add(item.missing.ordinals());
@@ -653,7 +652,7 @@ public final class MemoryArchive implements ArchiveAppender {
     /** Removes file after file. A kill may come between any two. */
     @Override
     public synchronized Position prune(Position olderThan, long bytesMax, long keptMs, Position through) {
-        Position end = prove();
+        Position end = verify();
         if (hasProducers()) {
             appendProducers(producers());
             force();

@@ -98,8 +98,8 @@ class PruningIT {
         assertEquals(Position.MAX, killed.prune(at(DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX));
         assertEquals(EACH, killed.events());
         try (Archive next = new Archive(dir, Limits.DEFAULT)) {
-            assertFalse(next.look(StreamArchiveIT.RECORD));
-            assertEquals(List.of(), next.troubles().all());
+            assertFalse(next.quickCheck(StreamArchiveIT.RECORD));
+            assertEquals(List.of(), next.faults().all());
         }
         assertEquals(List.of(), damage(ArchiveCheck.of(dir, StreamArchiveIT.RECORD)));
     }
@@ -196,11 +196,11 @@ class PruningIT {
             try (Archive archives = new Archive(root, Limits.DEFAULT, files.wallMs::get)) {
                 StreamArchive archive = archives.stream(StreamArchiveIT.RECORD);
                 archive.open();
-                boolean isOvertaken = Overtaken.run(() -> archive.look(QuickCheck.Look.NONE), point, () -> {
+                boolean isOvertaken = Overtaken.run(() -> archive.quickCheck(QuickCheck.Result.NONE), point, () -> {
                     ArchiveContract.fold(archive, Sample.run(2 * DAY_MS, 2 * EACH + 1, EACH));
                     var next = archive.prune(at(2 * DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
                 });
-                assertEquals(List.of(), archives.troubles().all(), "at point " + point);
+                assertEquals(List.of(), archives.faults().all(), "at point " + point);
                 return isOvertaken;
             }
         });

@@ -184,24 +184,24 @@ class StreamRecordsIT {
         records.create(record);
         Path folder = file(record).getParent();
         try (Archive archive = new Archive(root, Limits.DEFAULT)) {
-            archive.prove(record);
+            archive.verify(record);
             Path aside = Files.move(folder, root.resolve("aside"));
             Trees.copy(aside, folder);
-            assertThrows(ArchiveException.class, () -> archive.prove(record));
-            assertThrows(ArchiveException.class, () -> archive.proveUnlessGone(record));
+            assertThrows(ArchiveException.class, () -> archive.verify(record));
+            assertThrows(ArchiveException.class, () -> archive.verifyUnlessGone(record));
             Files.delete(file(record));
             Files.delete(folder);
-            archive.proveUnlessGone(record);
+            archive.verifyUnlessGone(record);
             Files.move(aside, folder);
-            archive.prove(record);
+            archive.verify(record);
         }
         try (Archive archive = new Archive(root, Limits.DEFAULT)) {
-            archive.isAbsent(record);
+            archive.markAbsent(record);
             ArchiveException refused = assertThrows(
                     ArchiveException.class, () -> archive.stream(record).open());
             assertTrue(refused.getMessage().contains("restart the server"), refused.getMessage());
-            assertFalse(archive.troubles().isEmpty());
-            assertTrue(archive.troubles().all().toString().contains("an older or partial copy"));
+            assertFalse(archive.faults().isEmpty());
+            assertTrue(archive.faults().all().toString().contains("an older or partial copy"));
         }
     }
 
@@ -232,7 +232,7 @@ class StreamRecordsIT {
         Files.writeString(others.resolve("todo.txt"), "mine");
         Files.writeString(root.resolve("file"), "mine");
         StreamRecords.Listing nothing = new StreamRecords.Listing(List.of(), List.of(), List.of(), List.of());
-        assertEquals(nothing, records.look());
+        assertEquals(nothing, records.listReadOnly());
         assertTrue(Files.isDirectory(empty), "a look removes nothing");
         assertEquals(nothing, records.list());
         assertFalse(Files.exists(empty));

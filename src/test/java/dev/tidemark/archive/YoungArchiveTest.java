@@ -75,7 +75,7 @@ class YoungArchiveTest extends ArchiveContract {
                 readAll(other).gaps());
         assertEquals(
                 List.of(Sample.at(4, 0), Position.ZERO, 5L),
-                List.of(archive.watermark(), archive.readableThrough(), archive.provenOrdinal(0)));
+                List.of(archive.watermark(), archive.readableThrough(), archive.verifiedOrdinal(0)));
         assertThrows(ArchiveException.class, archive::force);
     }
 

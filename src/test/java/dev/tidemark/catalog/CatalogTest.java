@@ -57,7 +57,7 @@ class CatalogTest {
         }
 
         @Override
-        public Future<Void> bury(StreamRecord record) {
+        public Future<Void> markDeleted(StreamRecord record) {
             return replace(record.tombstone());
         }
 
@@ -146,7 +146,7 @@ class CatalogTest {
     @Test
     void noRecordTakesThePlaceOfATombstone() {
         CatalogEntry stream = catalog.draft(NAME, Map.of(), SHOP);
-        Future<Void> buried = catalog.bury(stream);
+        Future<Void> buried = catalog.markDeleted(stream);
         Future<Void> late = ends(stream, 5);
         store.answerAll();
         assertTrue(buried.succeeded());
@@ -175,7 +175,8 @@ class CatalogTest {
 
     private StreamSettings found(Map<Setting, Long> defaults, Map<Setting, Long> chosen, int conflicts) {
         Catalog started = catalog(defaults);
-        CatalogEntry entry = started.found(new StreamRecord(new StreamId(NAME, new Generation(1)), chosen, 0, false));
+        CatalogEntry entry =
+                started.entryFor(new StreamRecord(new StreamId(NAME, new Generation(1)), chosen, 0, false));
         assertEquals(
                 conflicts, started.conflicts().size(), () -> started.conflicts().toString());
         return entry.settings();

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.cli.FakeServer.Request;
-import dev.tidemark.cli.events.AppendRun;
-import dev.tidemark.cli.events.BadLines;
-import dev.tidemark.cli.events.LineRules;
-import dev.tidemark.cli.events.LineStep;
-import dev.tidemark.cli.events.Retry;
+import dev.tidemark.cli.append.AppendRun;
+import dev.tidemark.cli.append.BadLines;
+import dev.tidemark.cli.append.LineRules;
+import dev.tidemark.cli.append.LineStep;
+import dev.tidemark.cli.append.Retry;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;

@@ -266,7 +266,7 @@ class SharedCallsIT {
         next().store();
         client.flush();
         List<Request> others = new ArrayList<>();
-        for (int i = 0; i < Lanes.OWN_ROUTES_MAX; i++) {
+        for (int i = 0; i < SharedRequests.OWN_ROUTES_MAX; i++) {
             unused = client.producer("other").send(event(9));
             others.add(next("0: 9"));
         }

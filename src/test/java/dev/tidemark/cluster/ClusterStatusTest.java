@@ -20,7 +20,7 @@ class ClusterStatusTest {
         NodeReport report = new NodeReport(id, "1.0", parsed, List.of(), Map.of(0, new Health.Lags(false, 1, 2, "")));
         assertEquals(report, NodeReport.of(new JsonObject(report.json().encode())));
         return new NodeStatus(
-                new ClusterView.Member(id, parsed, contact == Contact.ENDED),
+                new ClusterView.NodeEntry(id, parsed, contact == Contact.ENDED),
                 contact,
                 contact == Contact.REPORTED ? report : null);
     }
@@ -31,7 +31,7 @@ class ClusterStatusTest {
 
     private static ClusterStatus status(NodeStatus... nodes) {
         return new ClusterStatus(
-                new ClusterView("a-00000001", 2, List.of(), 0), List.of(nodes), new ClusterStatus.TierLook(1, ""));
+                new ClusterView("a-00000001", 2, List.of(), 0), List.of(nodes), new ClusterStatus.TierCheck(1, ""));
     }
 
     @Test
@@ -103,7 +103,7 @@ class ClusterStatusTest {
     private static NodeStatus reporting(List<String> faults, String tierTrouble, boolean isDead) {
         NodeLine line = NodeLine.of("1 http://a-00000001 accepting 0:1 - - -");
         return new NodeStatus(
-                new ClusterView.Member("a-00000001", line, isDead),
+                new ClusterView.NodeEntry("a-00000001", line, isDead),
                 Contact.REPORTED,
                 new NodeReport(
                         "a-00000001", "1.0", line, faults, Map.of(0, new Health.Lags(false, 1, 2, tierTrouble))));
@@ -118,7 +118,7 @@ class ClusterStatusTest {
                         + " have failed, and are repeated within 30 s",
                 status(failed, nodes.get(1)).whyNoDrain(failed));
         ClusterStatus during = new ClusterStatus(
-                new ClusterView("a-00000001", 2, List.of(), 0), nodes, new ClusterStatus.TierLook(null, "refused"));
+                new ClusterView("a-00000001", 2, List.of(), 0), nodes, new ClusterStatus.TierCheck(null, "refused"));
         assertEquals("object storage is unreachable: refused", during.whyNoDrain(failed));
     }
 

@@ -70,7 +70,7 @@ final class StubTable {
             }
 
             @Override
-            public Future<Rows> beat(String node, @Nullable String line) {
+            public Future<Rows> heartbeat(String node, @Nullable String line) {
                 return call(() -> {
                     if (nodes.remove(node) != null && line == null) {
                         removed.add(node);
@@ -87,7 +87,7 @@ final class StubTable {
             }
 
             @Override
-            public Future<Owner> give(int shard, long epoch, String node) {
+            public Future<Owner> assignShard(int shard, long epoch, String node) {
                 return call(() -> {
                     Owner row = shards.getOrDefault(shard, new Owner(0, ""));
                     if (row.epoch() > epoch) {

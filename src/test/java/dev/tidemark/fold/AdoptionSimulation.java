@@ -18,9 +18,9 @@ import dev.tidemark.keeper.AdoptedWorld;
 import dev.tidemark.livelog.ManagedLiveLog;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.Windows;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -163,7 +163,7 @@ class AdoptionSimulation implements Simulation {
     }
 
     /** The stream's side of the adopter; a test that breaks it on purpose gives another. */
-    TakeIn takeIn(TakeIn real) {
+    AdoptedWriter takeIn(AdoptedWriter real) {
         return real;
     }
 

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.fold.WrongTakeIn.Fault;
+import dev.tidemark.fold.WrongAdoptedWriter.Fault;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.TakeIn;
 import dev.tidemark.support.build.PlantedBug;
 import dev.tidemark.support.build.Slow;
 import io.vertx.core.Future;
@@ -79,8 +79,8 @@ class AdoptionSimulationTest {
     private static void assertFound(Fault fault, String symptom) {
         Simulation.assertFoundSoon(fault.name(), symptom, seed -> new AdoptionSimulation(seed) {
             @Override
-            TakeIn takeIn(TakeIn real) {
-                return new WrongTakeIn(real, fault);
+            AdoptedWriter takeIn(AdoptedWriter real) {
+                return new WrongAdoptedWriter(real, fault);
             }
         });
     }

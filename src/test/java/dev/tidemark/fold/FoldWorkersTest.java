@@ -145,7 +145,7 @@ class FoldWorkersTest {
             StreamRecord record = new StreamRecord(stream.id(), Map.of(), 1, false);
             await(store.get().create(entry(record)));
             await(lanes.fold(stream));
-            await(store.get().bury(record));
+            await(store.get().markDeleted(record));
             await(store.get().remove(record));
             for (Future<?> late : List.of(lanes.fold(stream), lanes.recover(stream, 0), lanes.requests(stream, 0))) {
                 Throwable cause = late.transform(ended -> Future.succeededFuture(ended.cause()))
@@ -199,8 +199,8 @@ class FoldWorkersTest {
             assertEquals(
                     Problem.Kind.NOT_FOUND,
                     assertInstanceOf(Problem.class, late.cause()).kind());
-            assertEquals(0, lanes.figures.failures.sum());
-            assertEquals(List.of(), lanes.figures.failing());
+            assertEquals(0, lanes.metrics.failures.sum());
+            assertEquals(List.of(), lanes.metrics.failing());
             Future<Position> pruned = lanes.prune(stream, Position.ZERO, 1);
             await(pruned);
             assertEquals(Position.MAX, pruned.result());

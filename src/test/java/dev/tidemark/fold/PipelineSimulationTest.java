@@ -301,12 +301,12 @@ class PipelineSimulationTest {
             FoldCycle newCycle(KeeperWorld of, LiveLogTrimmer trimmer, SafeMark safe) {
                 return new FoldCycle(of, of.liveLog, trimmer, new Windows(), safe, of.clock) {
                     @Override
-                    Position proveBeforeFold(StreamFold fold) {
-                        return prove(fold);
+                    Position verifyBeforeFold(StreamFold fold) {
+                        return verifyBeforeTrim(fold);
                     }
 
                     @Override
-                    Position prove(StreamFold fold) {
+                    Position verifyBeforeTrim(StreamFold fold) {
                         return fold.archive.readableThrough();
                     }
                 };

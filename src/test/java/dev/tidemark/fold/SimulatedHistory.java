@@ -11,10 +11,10 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.StreamSnapshot;
-import dev.tidemark.stream.TakeIn;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -109,14 +109,14 @@ final class SimulatedHistory {
         counted = false;
     }
 
-    void taken(List<TakeIn.Entry> entries) {
+    void taken(List<AdoptedWriter.Entry> entries) {
         if (entries.isEmpty()) {
             return;
         }
         List<String> names = entries.stream()
                 .map(entry -> new String(entry.payload(), StandardCharsets.UTF_8))
                 .toList();
-        List<Position> ids = entries.stream().map(TakeIn.Entry::id).toList();
+        List<Position> ids = entries.stream().map(AdoptedWriter.Entry::id).toList();
         notes.accept(
                 "taken in " + names + " " + ids.get(0) + " #" + entries.get(0).ordinal());
         // From here on, Redis's counter tells what was given before a kill and is gone.

@@ -8,7 +8,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -323,7 +323,7 @@ final class SimulatedReaders {
             Reads.Scan scan = attempt(reads.scan(stream.name(), request));
             int count = 0;
             while (scan != null) {
-                ReadPage page = attempt(scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes()));
+                ReadPage page = attempt(scan.next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes()));
                 if (page == null) {
                     return false;
                 }

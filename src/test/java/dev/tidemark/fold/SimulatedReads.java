@@ -69,7 +69,7 @@ public final class SimulatedReads {
         }
 
         @Override
-        public void found(LiveStream stream, List<Slice> newest) {
+        public void cacheTail(LiveStream stream, List<Slice> newest) {
             // Here every tail is there at once, so none is known to come from below memory.
         }
     }

@@ -2,9 +2,9 @@ package dev.tidemark.group;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.DeliveryState;
 import dev.tidemark.group.journal.JournalCodec;
 import dev.tidemark.group.journal.JournalRecord;
-import dev.tidemark.group.journal.Mark;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,7 +32,8 @@ final class DueWatch {
     private final LongSupplier latestWallMs;
     private final Map<String, Watched> groups = new HashMap<>();
 
-    private record Watched(GroupSettings settings, NavigableMap<Position, Mark> marks, Map<Position, Long> postponed) {}
+    private record Watched(
+            GroupSettings settings, NavigableMap<Position, DeliveryState> marks, Map<Position, Long> postponed) {}
 
     DueWatch(LongSupplier latestWallMs) {
         this.latestWallMs = latestWallMs;
@@ -51,7 +52,7 @@ final class DueWatch {
         for (Change change : record.changes()) {
             if (change instanceof Change.Forget forget) {
                 forget.ids().forEach(group.marks::remove);
-            } else if (change instanceof Change.Hold hold) {
+            } else if (change instanceof Change.SetState hold) {
                 for (int i = 0; i < hold.ids().size(); i++) {
                     see(group, hold, i);
                 }
@@ -59,10 +60,10 @@ final class DueWatch {
         }
     }
 
-    private void see(Watched group, Change.Hold hold, int index) {
+    private void see(Watched group, Change.SetState hold, int index) {
         Position id = hold.ids().get(index);
-        Mark mark = hold.mark();
-        Mark before = group.marks.put(id, mark);
+        DeliveryState mark = hold.mark();
+        DeliveryState before = group.marks.put(id, mark);
         if (mark.state() == State.HELD) {
             checkDelivery(group, id);
         }

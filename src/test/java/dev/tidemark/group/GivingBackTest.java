@@ -51,7 +51,7 @@ class GivingBackTest extends OneGroup {
         }
         PendingPage.Event letter = pending(true).get(0);
         assertEquals(List.of("max_deliveries", "second"), List.of(letter.reason(), letter.failure()));
-        assertTrue(process.memory.bytes(MemoryUse.PENDING) > GroupLimits.KEPT_BYTES);
+        assertTrue(process.memory.bytes(MemoryUse.PENDING) > GroupLimits.TRACKED_BYTES);
         settle(Verb.ACK, "", 1);
         assertEquals(0, process.memory.bytes(MemoryUse.PENDING));
     }

@@ -28,7 +28,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     private final StoredJournal journal;
     private final Random random;
     private final GroupMutant mutant;
-    private final Source source;
+    private final GroupStream source;
 
     boolean alive = true;
 
@@ -46,7 +46,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
         this.journal = journal;
         this.random = random;
         this.mutant = mutant;
-        source = new StoredSource(world, reads(world.reads()), () -> this);
+        source = new LocalGroupStream(world, reads(world.reads()), () -> this);
         groups = new ShardGroups(this, List.of(this), Promise::promise, world, memory, new HashSet<>());
     }
 
@@ -119,7 +119,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     // ---- the store
 
     @Override
-    public Source source(StreamName stream) {
+    public GroupStream source(StreamName stream) {
         return source.exists() ? source : null;
     }
 
@@ -142,7 +142,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     // ---- the journal
 
     @Override
-    public Future<Void> mark(int format) {
+    public Future<Void> markFormat(int format) {
         journal.format = Math.max(journal.format, format);
         return Future.succeededFuture();
     }
@@ -192,10 +192,11 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
         }
         JournalRecord record = JournalCodec.readOrNull(bytes);
         List<Change> changes = record.changes().stream()
-                .filter(change -> mutant != GroupMutant.POSITION_WITHOUT_PENDING || !(change instanceof Change.Hold))
+                .filter(change ->
+                        mutant != GroupMutant.POSITION_WITHOUT_PENDING || !(change instanceof Change.SetState))
                 .map(change -> mutant == GroupMutant.RECORDS_WITHOUT_THE_POSITION_BEFORE
-                                && change instanceof Change.Place place
-                        ? new Change.Place(null, place.position(), place.ordinal(), place.reset())
+                                && change instanceof Change.SetPosition place
+                        ? new Change.SetPosition(null, place.position(), place.ordinal(), place.reset())
                         : change)
                 .toList();
         return JournalCodec.write(new JournalRecord(record.group(), changes, record.part()));
@@ -212,7 +213,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     }
 
     @Override
-    public Position kept() {
+    public Position durableThrough() {
         return journal.kept;
     }
 

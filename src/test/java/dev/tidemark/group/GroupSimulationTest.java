@@ -44,7 +44,7 @@ class GroupSimulationTest {
 
     @BeforeAll
     static void silenceTheWarnings() {
-        ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Notices.class))
+        ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Warnings.class))
                 .setLevel(ch.qos.logback.classic.Level.OFF);
     }
 

@@ -256,7 +256,7 @@ class GroupsTest extends OneGroup {
         create();
         process.memory
                 .lease(MemoryUse.PENDING)
-                .hold((GroupLimits.PROCESS_KEPT_MAX - 1) * GroupLimits.KEPT_BYTES
+                .hold((GroupLimits.PROCESS_TRACKED_MAX - 1) * GroupLimits.TRACKED_BYTES
                         - process.memory.bytes(MemoryUse.PENDING));
         assertEquals("1x1", take("a", 9));
         assertEquals("", take("a", 9));

@@ -32,7 +32,7 @@ final class KeyWatch {
         for (Change change : record.changes()) {
             if (change instanceof Change.Forget forget) {
                 forget.ids().forEach(pending::remove);
-            } else if (change instanceof Change.Hold hold) {
+            } else if (change instanceof Change.SetState hold) {
                 State state = hold.mark().state();
                 for (Position id : hold.ids()) {
                     if (part == null) {

@@ -54,7 +54,9 @@ class WaitingJobsTest extends OneGroup {
     void aCrowdedServerKeepsRoomForOtherGroups() {
         append("aaab");
         create("order_key", "@.key", "max_pending", 2, "max_waiting", 9);
-        process.memory.lease(MemoryUse.PENDING).hold(GroupLimits.PROCESS_KEPT_MAX / 5 * 4 * GroupLimits.KEPT_BYTES);
+        process.memory
+                .lease(MemoryUse.PENDING)
+                .hold(GroupLimits.PROCESS_TRACKED_MAX / 5 * 4 * GroupLimits.TRACKED_BYTES);
         assertEquals("1x1", take("x", 9));
         assertTrouble("three quarters");
     }

@@ -10,11 +10,11 @@ import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.NodeTrust;
+import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.ManyAppends;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -108,12 +108,13 @@ final class EdgeFixture implements AutoCloseable {
         ((VertxInternal) vertx)
                 .blockedThreadChecker()
                 .setThreadBlockedHandler(event -> stallsMs.add(event.duration() / 1_000_000));
-        Front.Options front =
-                forwards ? new Front.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false) : null;
+        RequestForwarder.Options front =
+                forwards ? new RequestForwarder.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false) : null;
         edge = newEdge(front, options, bodiesBytesMax, connectionsMax);
         if (forwards) {
             ownerShards.here = true;
-            Front.Options forNodes = new Front.Options(ownerShards, SECRET, TRUST, HOLD_MS, "http://owner", true);
+            RequestForwarder.Options forNodes =
+                    new RequestForwarder.Options(ownerShards, SECRET, TRUST, HOLD_MS, "http://owner", true);
             owner = newEdge(forNodes, options.forNodes("127.0.0.1", 0, false), bodiesBytesMax, connectionsMax);
             await(vertx.deployVerticle(owner));
             shards.moveTo(owner.port());
@@ -131,7 +132,8 @@ final class EdgeFixture implements AutoCloseable {
         return this;
     }
 
-    HttpEdge newEdge(Front.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
+    HttpEdge newEdge(
+            RequestForwarder.@Nullable Options front, HttpOptions options, long bodiesBytesMax, int connectionsMax) {
         ManyAppends many = new ManyAppends(
                 ingest::storePart, options.limits(), vertx::executeBlocking, CallerContext.of(vertx), Clock.system());
         return new HttpEdge(
@@ -140,9 +142,9 @@ final class EdgeFixture implements AutoCloseable {
                         ingest,
                         many,
                         reads,
-                        new ManyReads(
+                        new ManyStreamPorts(
                                 (prefixes, after, limit) ->
-                                        Future.succeededFuture(new ManyReads.Listed(List.of(), List.of())),
+                                        Future.succeededFuture(new ManyStreamPorts.Listed(List.of(), List.of())),
                                 60_000,
                                 () -> true),
                         folds,

@@ -538,11 +538,11 @@ class FollowIT {
         try (RawWebSocket socket = follow("")) {
             FakeSubscription subscription = greet(socket);
             fill(subscription, stream);
-            assertTrue(edge.edge.followFigures().events() > 1);
-            Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() > 60_000);
+            assertTrue(edge.edge.followMetrics().events() > 1);
+            Waiting.await().until(() -> edge.edge.followMetrics().waitingBytes() > 60_000);
             subscription.play(s -> s.closed(new Problem(Kind.OVERLOADED, "too slow"), stream.end()));
             edge.clock.resume();
-            Waiting.await().until(() -> edge.edge.followFigures().waitingBytes() == 0);
+            Waiting.await().until(() -> edge.edge.followMetrics().waitingBytes() == 0);
         }
     }
 

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.http.forward.Front;
 import dev.tidemark.http.forward.LinkDialer;
 import dev.tidemark.http.forward.NodeTrust;
+import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkedShards;
 import dev.tidemark.remote.RunsOnce;
@@ -82,7 +82,7 @@ class LinkTest {
                     new LinkedShards.Ports(places, served, counted, holdMs, ClientMemory.unlimited(), Clock.system()));
             calls = shards.at(0, Calls.class);
             edge = fixture.newEdge(
-                    new Front.Options(places, secret, TRUST, holdMs, "http://" + name, true, shards, null),
+                    new RequestForwarder.Options(places, secret, TRUST, holdMs, "http://" + name, true, shards, null),
                     EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT).forNodes("127.0.0.1", 0, false),
                     1 << 20,
                     100);
@@ -166,8 +166,8 @@ class LinkTest {
             assertEquals("second greets no. " + i % 500, await(answers.get(i)));
         }
         assertEquals(1, first.dialed.get());
-        assertEquals(2_000, first.shards.figures.calls.sum());
-        assertTrue(second.shards.figures.sentBytes.sum() > 2_000 * 20);
+        assertEquals(2_000, first.shards.metrics.calls.sum());
+        assertTrue(second.shards.metrics.sentBytes.sum() > 2_000 * 20);
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Future;
@@ -87,7 +87,7 @@ class ManyRoutesTest {
 
     @Test
     void aCountGoesThroughAllPages() {
-        ManyReads.Names names = (prefixes, after, limit) -> Future.succeededFuture(new ManyReads.Listed(
+        ManyStreamPorts.Names names = (prefixes, after, limit) -> Future.succeededFuture(new ManyStreamPorts.Listed(
                 IntStream.range(10_000, 14_001)
                         .mapToObj(Integer::toString)
                         .filter(name -> name.compareTo(after) > 0)

@@ -205,7 +205,7 @@ class ReadIT {
         edge.reads.stream("s").withNumbers(3, 3);
         assertEquals(4, lines(edge.get("/v1/streams/s/tail", NDJSON)).size());
         List<String> counts = new ArrayList<>();
-        edge.owner.figures.answers((route, status, answers) -> counts.add(route + " " + status + " " + answers));
+        edge.owner.metrics.responses((route, status, answers) -> counts.add(route + " " + status + " " + answers));
         assertEquals(List.of("tail 200 1"), counts);
     }
 

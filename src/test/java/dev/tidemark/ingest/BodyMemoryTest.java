@@ -81,19 +81,19 @@ class BodyMemoryTest {
         BodyMemory.Share complete = share("complete");
         assertTrue(arrives(complete, 10));
         assertTrue(complete.complete());
-        assertTrue(complete.becomes(910 * KIB));
+        assertTrue(complete.resize(910 * KIB));
         clock.advanceMs(60_000);
         assertFalse(arrives(share("large"), 200));
         BodyMemory.Share other = share("other");
         assertTrue(arrives(other, 10));
         assertTrue(other.complete());
-        assertFalse(other.becomes(910 * KIB));
+        assertFalse(other.resize(910 * KIB));
         assertEquals(List.of(), lost);
         complete.release();
-        assertTrue(other.becomes(910 * KIB));
+        assertTrue(other.resize(910 * KIB));
         other.release();
         other.release();
-        assertFalse(other.becomes(1), "what was given back takes nothing any more");
+        assertFalse(other.resize(1), "what was given back takes nothing any more");
         assertEquals(0, memory.held());
     }
 

@@ -100,10 +100,10 @@ class ManyAppendsTest {
 
     @Test
     void eachPartThatEndsLetsAnotherBeginAndOutcomesKeepTheirPlaces() {
-        Future<List<PartOutcome>> all = append(ProducerHeaders.NONE, streams(PartsUnderWay.UNDER_WAY_MAX + 2));
-        assertEquals(PartsUnderWay.UNDER_WAY_MAX, parts.size());
+        Future<List<PartOutcome>> all = append(ProducerHeaders.NONE, streams(PartRunner.UNDER_WAY_MAX + 2));
+        assertEquals(PartRunner.UNDER_WAY_MAX, parts.size());
         ends.get(5).fail(new IllegalStateException("a defect"));
-        assertEquals(PartsUnderWay.UNDER_WAY_MAX + 1, parts.size());
+        assertEquals(PartRunner.UNDER_WAY_MAX + 1, parts.size());
         for (int i = 1; i < ends.size(); i++) {
             ends.get(i).tryFail(FINISHED);
         }
@@ -151,12 +151,12 @@ class ManyAppendsTest {
 
     @Test
     void aRequestInACrowdBeginsFewPartsUntilThereIsRoom() {
-        for (int i = 0; i <= PartsUnderWay.CROWDED / PartsUnderWay.UNDER_WAY_MAX; i++) {
-            assertFalse(append(PRODUCER, streams(PartsUnderWay.UNDER_WAY_MAX)).isComplete());
+        for (int i = 0; i <= PartRunner.CROWDED / PartRunner.UNDER_WAY_MAX; i++) {
+            assertFalse(append(PRODUCER, streams(PartRunner.UNDER_WAY_MAX)).isComplete());
         }
-        assertEquals(PartsUnderWay.CROWDED + PartsUnderWay.UNDER_WAY_MIN, parts.size());
-        List.copyOf(ends).subList(0, PartsUnderWay.CROWDED + 1).forEach(end -> end.fail(FINISHED));
-        assertEquals(PartsUnderWay.CROWDED + PartsUnderWay.UNDER_WAY_MAX, parts.size());
+        assertEquals(PartRunner.CROWDED + PartRunner.UNDER_WAY_MIN, parts.size());
+        List.copyOf(ends).subList(0, PartRunner.CROWDED + 1).forEach(end -> end.fail(FINISHED));
+        assertEquals(PartRunner.CROWDED + PartRunner.UNDER_WAY_MAX, parts.size());
     }
 
     @Test
@@ -168,14 +168,14 @@ class ManyAppendsTest {
     void noPartBeginsLateAndThatOfAProducerMayBeStoredAlready() {
         assertEquals(
                 "s299 UNAVAILABLE unknown",
-                lastPartAfter(PRODUCER, () -> nowNs += PartsUnderWay.BEGIN_MS_MAX * 1_000_000));
+                lastPartAfter(PRODUCER, () -> nowNs += PartRunner.BEGIN_MS_MAX * 1_000_000));
     }
 
     @Test
     void aSlowRequestGoesOnWhileItsPartsAreStored() {
         Future<List<PartOutcome>> all = append(PRODUCER, streams(300));
         for (int i = 0; i < ends.size(); i++) {
-            nowNs += PartsUnderWay.BEGIN_MS_MAX * 1_000_000 / 2;
+            nowNs += PartRunner.BEGIN_MS_MAX * 1_000_000 / 2;
             ends.get(i).complete();
         }
         assertEquals(
@@ -189,7 +189,7 @@ class ManyAppendsTest {
         Future<List<PartOutcome>> all = append(producer, streams(300));
         change.run();
         List.copyOf(ends).forEach(end -> end.fail(FINISHED));
-        assertEquals(PartsUnderWay.UNDER_WAY_MAX, parts.size());
+        assertEquals(PartRunner.UNDER_WAY_MAX, parts.size());
         return failure(all.result().get(299));
     }
 

@@ -14,15 +14,16 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.keeper.memory.MemoryBudget;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.stream.KeyNote;
+import dev.tidemark.stream.AdoptedKeyState;
+import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
-import dev.tidemark.stream.TakeIn;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * One keeper with an adopted stream, and the past streams of its name, over archives in memory. The calls of those who take entries in need
  * a turn of the loop each way, as between two event loops.
  */
-public final class AdoptedWorld implements SealedChunks, TakeIn {
+public final class AdoptedWorld implements FoldCallbacks, AdoptedWriter {
     public static final StreamName NAME = new StreamName("orders");
 
     public final FakeLiveLog liveLog = new FakeLiveLog();
@@ -53,7 +54,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
 
     private final Map<StreamName, KeeperStream> streams = new LinkedHashMap<>();
     private final Map<StreamName, Generation> generations = new LinkedHashMap<>();
-    private final Map<Generation, KeyNote> notes = new LinkedHashMap<>();
+    private final Map<Generation, AdoptedKeyState> notes = new LinkedHashMap<>();
     private final Map<Generation, Long> createdMs = new LinkedHashMap<>();
     private Keeper keeper;
     private boolean restarted;
@@ -223,7 +224,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     @Override
-    public Future<Long> take(LiveStream stream, List<Entry> entries, List<Loss> losses) {
+    public Future<Long> write(LiveStream stream, List<Entry> entries, List<Loss> losses) {
         return call(() -> stream.open().map(opened -> {
             onTaken.accept(stream, entries);
             onLost.accept(stream, losses);
@@ -239,7 +240,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
     }
 
     @Override
-    public Future<Void> note(LiveStream stream, KeyNote note) {
+    public Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState note) {
         return call(() -> {
             notes.put(stream.id().generation(), note);
             onNoted.accept(stream);
@@ -271,7 +272,7 @@ public final class AdoptedWorld implements SealedChunks, TakeIn {
                     streams.put(past, stream(new StreamId(past, generations.get(past))));
                     streams.put(NAME, stream(new StreamId(NAME, generations.get(NAME))));
                     ((KeeperStream) ended).isRenewed = true;
-                    ((KeeperStream) ended).deleted();
+                    ((KeeperStream) ended).markDeleted();
                     return stream();
                 }));
     }

@@ -346,7 +346,7 @@ class ForeignHandsTest {
     @Test
     void aKeyDeletedWhileTheMachineWasOffIsAHoleUpToTheReservation() {
         succeeded(world.append(5));
-        long high = world.reservation().highMs();
+        long high = world.reservation().limitMs();
         world.stopMachineAndRestart(0);
         world.liveLog.deleteByOthers(stripe);
         world.open();
@@ -424,7 +424,7 @@ class ForeignHandsTest {
     @Tag("R13")
     void aRedisThatWasRestartedWithoutSyncingMayHaveLostTheNewest() {
         succeeded(world.append(5));
-        long high = world.reservation().highMs();
+        long high = world.reservation().limitMs();
         world.lostBelowMs(high);
         world.killAndRestart(0);
         world.open();

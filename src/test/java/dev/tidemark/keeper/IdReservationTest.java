@@ -37,10 +37,10 @@ class IdReservationTest {
     @Test
     void highIsOnlyRaisedOnceItIsOnDisk() {
         IdReservation reservation = reservation(0);
-        reservation.ensure(clock.wallMs());
-        assertEquals(0, reservation.highMs());
+        reservation.raiseIfNear(clock.wallMs());
+        assertEquals(0, reservation.limitMs());
         disk.complete();
-        assertEquals(clock.wallMs() + IdReservation.AHEAD_MS, reservation.highMs());
+        assertEquals(clock.wallMs() + IdReservation.AHEAD_MS, reservation.limitMs());
     }
 
     @Test
@@ -50,19 +50,19 @@ class IdReservationTest {
         reservation.used(clock.wallMs() + 1);
         assertEquals(1, written.size());
         disk.fail("disk full");
-        assertEquals(0, reservation.highMs());
+        assertEquals(0, reservation.limitMs());
         reservation.used(clock.wallMs() + 2);
         disk.complete();
         assertEquals(2, written.size());
-        assertTrue(reservation.highMs() > clock.wallMs());
+        assertTrue(reservation.limitMs() > clock.wallMs());
     }
 
     @Test
     void itMovesAheadInTheBackgroundBeforeItIsReached() {
         IdReservation reservation = reservation(0);
-        reservation.ensure(clock.wallMs());
+        reservation.raiseIfNear(clock.wallMs());
         disk.complete();
-        long high = reservation.highMs();
+        long high = reservation.limitMs();
         clock.advanceMs(high - IdReservation.LOW_MS - clock.wallMs());
         reservation.used(high - IdReservation.LOW_MS);
         assertEquals(1, written.size());
@@ -77,8 +77,8 @@ class IdReservationTest {
             IdReservation next = reservation(highMs);
             next.used(highMs);
             disk.complete();
-            assertTrue(next.highMs() > highMs);
-            highMs = next.highMs();
+            assertTrue(next.limitMs() > highMs);
+            highMs = next.limitMs();
             assertTrue(highMs <= IdReservation.above(0, clock.wallMs()), "restart " + restart);
             clock.advanceMs(100);
         }
@@ -91,7 +91,7 @@ class IdReservationTest {
         assertEquals(startMs, reservation.startMs());
         reservation.used(startMs);
         disk.complete();
-        assertTrue(reservation.highMs() > startMs);
+        assertTrue(reservation.limitMs() > startMs);
         assertEquals(startMs, reservation.usedMs());
     }
 

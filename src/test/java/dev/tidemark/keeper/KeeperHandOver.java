@@ -19,12 +19,12 @@ final class KeeperHandOver implements HandOver.Ports {
     }
 
     @Override
-    public boolean isUndone() {
+    public boolean redisLostClaim() {
         return false;
     }
 
     @Override
-    public boolean hasUrgent() {
+    public boolean hasEventsOnlyHere() {
         return false;
     }
 
@@ -54,7 +54,7 @@ final class KeeperHandOver implements HandOver.Ports {
     }
 
     @Override
-    public Future<?> leaveMark() {
+    public Future<?> writeStopToTier() {
         throw noTier();
     }
 
@@ -72,7 +72,7 @@ final class KeeperHandOver implements HandOver.Ports {
     public void endFoldsAndUploads() {}
 
     @Override
-    public Future<Void> leaveNote() {
+    public Future<Void> writeStopToRedis() {
         world.writeStop(world.reservation().handOver(List.of(world.stream())));
         return Future.succeededFuture();
     }

@@ -363,7 +363,7 @@ class KeeperTest {
         world.liveLog.deleteByOthers(world.stream().stripe(0));
         world.liveLog.holdReplies(Command.STATE);
         Future<Void> opened = world.stream().open();
-        world.stream().deleted();
+        world.stream().markDeleted();
         Future<Void> closed = world.keeper().close(world.stream(), 0);
         assertFalse(closed.isComplete(), "its key may still be made");
         problem(opened);
@@ -400,7 +400,7 @@ class KeeperTest {
     @Test
     void afterAKillEverythingAcknowledgedIsThereAndIdsStartAboveTheReservation() {
         succeeded(world.append(5));
-        long high = world.reservation().highMs();
+        long high = world.reservation().limitMs();
         world.killAndRestart(0);
         world.open();
         assertEquals(numbers(1, 5), world.memory());

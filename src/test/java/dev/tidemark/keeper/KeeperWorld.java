@@ -24,6 +24,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.append.PendingAppend;
+import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
@@ -46,7 +48,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One keeper with one stream over a fake live log and archive: everything happens within the call that causes it. */
-public final class KeeperWorld implements SealedChunks {
+public final class KeeperWorld implements FoldCallbacks {
     public static final StreamId STREAM = new StreamId(new StreamName("flights"), new Generation(4711));
 
     /** The machine's. */
@@ -90,7 +92,7 @@ public final class KeeperWorld implements SealedChunks {
         this(chosen, KeeperLimits.of(256 << 20, 64 << 20, 60_000));
     }
 
-    KeeperWorld(Map<Setting, ?> chosen, KeeperLimits limits) {
+    public KeeperWorld(Map<Setting, ?> chosen, KeeperLimits limits) {
         this.chosen = chosen;
         this.limits = limits;
         succeeded(liveLog.create(STREAM, StreamSettings.DEFAULT.with(chosen).stripes(), "{}"));

@@ -11,6 +11,8 @@ import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.RefusalReason;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
@@ -199,17 +201,17 @@ class MemoryTest {
     @Test
     void appendsAreRefusedWhileTheDiskOfRedisIsNearlyFullAndSayWhy() {
         KeeperWorld world = world(MEMORY, Map.of());
-        world.keeper().loop.memory.budget.diskHas(3_000, "the disk is nearly full");
+        world.keeper().loop.memory.budget.setDiskRoom(3_000, "the disk is nearly full");
         succeeded(appendLarge(world, 1));
         Future<Appends.Appended> refused = appendLarge(world, 2);
         assertEquals(Problem.Kind.OVERLOADED, kind(refused));
         Problem problem = (Problem) refused.cause();
         assertEquals("the disk is nearly full", problem.detail());
         assertEquals("no", problem.fields().get("stored"));
-        assertEquals(1, world.keeper().loop.counters.refused(RefusedFor.DISK));
+        assertEquals(1, world.keeper().loop.counters.refused(RefusalReason.DISK));
         assertEquals(1, world.live().size(), "nothing more was sent to Redis");
 
-        world.keeper().loop.memory.budget.diskHas(Long.MAX_VALUE, "");
+        world.keeper().loop.memory.budget.setDiskRoom(Long.MAX_VALUE, "");
         succeeded(appendLarge(world, 3));
     }
 
@@ -218,7 +220,7 @@ class MemoryTest {
     void aStripeThatFillsRedisIsRefusedBeforeOthersAre() {
         KeeperWorld world = world(100 * MEMORY, LONG_WINDOW);
         world.open();
-        world.keeper().loop.memory.budget.redisHas(300_000, Long.MAX_VALUE);
+        world.keeper().loop.memory.budget.setRedisRoom(300_000, Long.MAX_VALUE);
         int stored = 0;
         while (appendTo(world, 0, 2_000).succeeded()) {
             stored++;
@@ -231,7 +233,7 @@ class MemoryTest {
         succeeded(appendTo(world, 1, 2_000));
         int provisional = world.stream().snapshot().provisional().size();
         assertEquals(stored + 1, provisional, "nothing is final yet");
-        world.keeper().loop.memory.budget.redisHas(300_000, 50_000);
+        world.keeper().loop.memory.budget.setRedisRoom(300_000, 50_000);
         world.pass(40);
         assertTrue(
                 world.stream().snapshot().provisional().size() < provisional / 2,
@@ -352,11 +354,11 @@ class MemoryTest {
     void roomThatIsGivenBackAfterANewCheckDoesNotFillTheDisk() {
         MemoryBudget budget = new MemoryBudget(1 << 20);
         MemoryBudget.Share share = new MemoryBudget.Share();
-        assertNull(budget.take(10, 0, 1_000, share));
-        budget.diskHas(Long.MAX_VALUE, "");
-        budget.redisHas(Long.MAX_VALUE, Long.MAX_VALUE);
-        budget.giveBack(10, 1_000, share);
-        assertNull(budget.take(10, 0, 1_000, share));
+        assertNull(budget.reserveRoom(10, 0, 1_000, share));
+        budget.setDiskRoom(Long.MAX_VALUE, "");
+        budget.setRedisRoom(Long.MAX_VALUE, Long.MAX_VALUE);
+        budget.releaseRoom(10, 1_000, share);
+        assertNull(budget.reserveRoom(10, 0, 1_000, share));
         assertEquals(10, budget.bytes());
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** A server from which no stream is adopted. */
-public enum NoSources implements Sources {
+public enum NoSources implements AdoptionSources {
     NONE;
 
     @Override
@@ -22,7 +22,7 @@ public enum NoSources implements Sources {
     }
 
     @Override
-    public Future<Void> left(LiveStream stream) {
+    public Future<Void> stopAdopting(LiveStream stream) {
         throw new UnsupportedOperationException("there is no source");
     }
 

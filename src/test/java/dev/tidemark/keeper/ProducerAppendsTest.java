@@ -255,7 +255,7 @@ class ProducerAppendsTest {
         world.killAndRestart(0);
         world.open();
         // The reservation of the start ends while the request waits.
-        world.pass(world.reservation().highMs() - world.clock.wallMs() - 5_000);
+        world.pass(world.reservation().limitMs() - world.clock.wallMs() - 5_000);
         world.liveLog.holdBytes(Command.RANGE);
         Future<Appends.Appended> next = append(1);
         world.pass(8_000);

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.resp.ServerKeyspace;
 import io.vertx.core.Promise;

@@ -65,7 +65,7 @@ final class FakeAppender implements StripeAppender {
     }
 
     @Override
-    public Future<Displaced> prove(StripeId stripe, Witness witness) {
+    public Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness) {
         return connection.send(FakeLiveLog.Command.PROVE, "prove " + stripe, () -> log.prove(stripe, witness));
     }
 

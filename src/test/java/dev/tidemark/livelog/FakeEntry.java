@@ -19,14 +19,14 @@ import java.util.List;
  * @param counts the fields that Redis's scripts look at
  * @param block empty unless the entry is a pack
  */
-public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
+public record FakeEntry(PageCollector.Entry read, EntryEnd counts, Buffer block) {
     static FakeEntry foreign(Position id) {
-        return new FakeEntry(new PageWalk.Entry(id, List.of(), id.entryId(), 0), EntryEnd.NONE, Buffer.buffer());
+        return new FakeEntry(new PageCollector.Entry(id, List.of(), id.entryId(), 0), EntryEnd.NONE, Buffer.buffer());
     }
 
     public static FakeEntry plain(Event event, long packedBefore) {
         return new FakeEntry(
-                new PageWalk.Entry(event.entry(), List.of(event), "", event.payload().length),
+                new PageCollector.Entry(event.entry(), List.of(event), "", event.payload().length),
                 new EntryEnd(event.ordinal(), 1, packedBefore),
                 Buffer.buffer());
     }
@@ -59,9 +59,11 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
                 text(counts.count()),
                 text("p"),
                 text(counts.packedBefore()));
-        PageWalk.Entry read = new EntryDecoder().entry(multi(text(id.entryId()), fields));
+        PageCollector.Entry read = new EntryDecoder().entry(multi(text(id.entryId()), fields));
         return new FakeEntry(
-                new PageWalk.Entry(read.id(), List.copyOf(read.events()), read.name(), read.bytes()), counts, block);
+                new PageCollector.Entry(read.id(), List.copyOf(read.events()), read.name(), read.bytes()),
+                counts,
+                block);
     }
 
     private static Response text(Object value) {
@@ -96,7 +98,7 @@ public record FakeEntry(PageWalk.Entry read, EntryEnd counts, Buffer block) {
 
     /** This pack as it must not be stored. */
     FakeEntry underFirstId() {
-        return new FakeEntry(new PageWalk.Entry(first(), events(), "", read.bytes()), counts, block);
+        return new FakeEntry(new PageCollector.Entry(first(), events(), "", read.bytes()), counts, block);
     }
 
     public Position id() {

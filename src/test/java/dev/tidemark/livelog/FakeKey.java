@@ -46,7 +46,7 @@ final class FakeKey {
     }
 
     /** True if the key is this stripe's. A key without a mark is taken and marked if the witness is in it. */
-    boolean proves(StripeId stripe, StripeAppender.Witness witness) {
+    boolean proves(StripeId stripe, StripeAppender.ExpectedEntry witness) {
         if (mark == null
                 && (entries.isEmpty()
                         || witness.ordinal() < 0
@@ -122,13 +122,13 @@ final class FakeKey {
     }
 
     StripeAppender.Quarantined quarantine(Position after, boolean everything, int count) {
-        PageWalk walk = walk(after, Position.MAX, count, false);
+        PageCollector walk = walk(after, Position.MAX, count, false);
         if (everything) {
             walk.takeAllAsForeign();
         }
         LiveLogPage seen = page(walk);
         Position highest = Position.ZERO;
-        for (PageWalk.Entry entry : walk.foreign()) {
+        for (PageCollector.Entry entry : walk.foreign()) {
             highest = entry.id();
             remove(highest);
             quarantine.add(highest);
@@ -186,11 +186,11 @@ final class FakeKey {
         return page(walk(before, from, count, true));
     }
 
-    private PageWalk walk(Position start, Position bound, int count, boolean reverse) {
-        return new PageWalk(this::fetch, start, bound, count, reverse, 1);
+    private PageCollector walk(Position start, Position bound, int count, boolean reverse) {
+        return new PageCollector(this::fetch, start, bound, count, reverse, 1);
     }
 
-    private Future<List<PageWalk.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
+    private Future<List<PageCollector.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
         NavigableMap<Position, FakeEntry> range = (reverse ? entries.descendingMap() : entries).tailMap(start, true);
         return Future.succeededFuture(range.values().stream()
                 .takeWhile(entry ->
@@ -200,7 +200,7 @@ final class FakeKey {
                 .toList());
     }
 
-    private static LiveLogPage page(PageWalk walk) {
+    private static LiveLogPage page(PageCollector walk) {
         Future<LiveLogPage> page = walk.run();
         if (!page.succeeded()) {
             throw new AssertionError("a page wasn't made", page.cause());

@@ -554,7 +554,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         registry.put(stream.name(), description);
     }
 
-    /** See {@link dev.tidemark.livelog.redis.RedisLiveLog#rest}. */
+    /** See {@link dev.tidemark.livelog.redis.RedisLiveLog#removeIdleKeys}. */
     public Future<Void> rest(StreamId stream, Position watermark) {
         return once(Command.DELETE_STREAM, "rest " + stream, () -> {
             String generation = stream.generation().toString();
@@ -659,7 +659,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         packs.append(key(stripe), entries);
     }
 
-    StripeAppender.Displaced prove(StripeId stripe, StripeAppender.Witness witness) {
+    StripeAppender.Displaced prove(StripeId stripe, StripeAppender.ExpectedEntry witness) {
         FakeKey key = keys.get(stripe);
         if (key == null || key.proves(stripe, witness)) {
             return StripeAppender.Displaced.NONE;

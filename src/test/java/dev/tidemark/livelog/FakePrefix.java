@@ -427,7 +427,7 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
-    public Future<Void> rest(StreamId stream, Position watermark) {
+    public Future<Void> removeIdleKeys(StreamId stream, Position watermark) {
         return ifOurs(() -> redis.rest(stream, watermark));
     }
 
@@ -444,7 +444,7 @@ public final class FakePrefix implements LiveLog {
     // ---- for the next owner
 
     @Override
-    public Future<Void> bury(StreamId stream, String tombstone) {
+    public Future<Void> storeTombstone(StreamId stream, String tombstone) {
         return run("bury " + stream, () -> redis.texts.put(TOMBSTONE + stream.generation(), tombstone));
     }
 
@@ -539,7 +539,7 @@ public final class FakePrefix implements LiveLog {
         }
 
         @Override
-        public Future<String> history() {
+        public Future<String> runIds() {
             return ask("info", () -> new Link().run());
         }
 

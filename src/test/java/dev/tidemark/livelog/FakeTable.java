@@ -50,7 +50,7 @@ public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSuppl
     }
 
     @Override
-    public Future<Rows> beat(String node, String line) {
+    public Future<Rows> heartbeat(String node, String line) {
         return call(() -> {
             if (line != null) {
                 redis().texts.put(NODE + node, line);
@@ -64,7 +64,7 @@ public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSuppl
     }
 
     @Override
-    public Future<Owner> give(int shard, long epoch, String node) {
+    public Future<Owner> assignShard(int shard, long epoch, String node) {
         return call(() -> owner(redis().texts
                 .merge(
                         SHARD + shard,

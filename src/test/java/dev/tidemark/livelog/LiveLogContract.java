@@ -15,7 +15,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.StripeAppender.Displaced;
-import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
 import io.vertx.core.Future;
@@ -437,14 +437,14 @@ public abstract class LiveLogContract {
         StripeId other = new StripeId(stream, 1);
         await(onLoop(() -> appender.create(other)));
         await(onLoop(() -> appender.append(other, events(4, 8))));
-        assertEquals(Displaced.NONE, await(onLoop(() -> appender.prove(stripe, Witness.NONE))));
+        assertEquals(Displaced.NONE, await(onLoop(() -> appender.verifyKey(stripe, ExpectedEntry.NONE))));
         swapByOthers(stripe, other);
         assertEquals(LiveLogException.Kind.WRONG_KEY, kindOf(reader().range(stripe, Position.ZERO, Position.MAX, 9)));
         assertEquals(
                 LiveLogException.Kind.WRONG_KEY, kindOf(reader().rangeReverse(stripe, Position.MAX, Position.ZERO, 9)));
         assertEquals(LiveLogException.Kind.WRONG_KEY, kindOf(trimmer().trim(stripe, Position.MAX)));
         assertFalse(await(onLoop(() -> appender.census(stripe))).exists());
-        Displaced displaced = await(onLoop(() -> appender.prove(stripe, Witness.NONE)));
+        Displaced displaced = await(onLoop(() -> appender.verifyKey(stripe, ExpectedEntry.NONE)));
         assertEquals(5, displaced.entries());
         assertEquals(LiveLogKeys.mark(other), displaced.mark());
         assertFalse(await(reader().state(stripe)).exists());
@@ -455,15 +455,15 @@ public abstract class LiveLogContract {
     @Test
     void aKeyWithoutAMarkIsTakenOnceIfTheWitnessIsInIt() {
         StripeAppender appender = with(1, 3);
-        for (Witness witness : List.of(Witness.NONE, new Witness(at(3), 3))) {
+        for (ExpectedEntry witness : List.of(ExpectedEntry.NONE, new ExpectedEntry(at(3), 3))) {
             unmarkByOthers(stripe);
-            assertEquals(Displaced.NONE, await(onLoop(() -> appender.prove(stripe, witness))));
+            assertEquals(Displaced.NONE, await(onLoop(() -> appender.verifyKey(stripe, witness))));
             assertEquals(longs(1, 3), ordinals(all()));
         }
         unmarkByOthers(stripe);
         assertEquals(
                 3,
-                await(onLoop(() -> appender.prove(stripe, new Witness(at(3), 4))))
+                await(onLoop(() -> appender.verifyKey(stripe, new ExpectedEntry(at(3), 4))))
                         .entries());
         assertFalse(await(reader().state(stripe)).exists());
     }

@@ -19,8 +19,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.StripeAppender.Displaced;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.livelog.StripeAppender.Quarantined;
-import dev.tidemark.livelog.StripeAppender.Witness;
 import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -308,7 +308,7 @@ public abstract class PackContract extends LiveLogContract {
         await(onLoop(() -> appender.quarantine(stripe, at(10), true, 10)));
         await(onLoop(() -> appender.restorePosition(stripe, at(10), at(11))));
         unmarkByOthers(stripe);
-        assertEquals(Displaced.NONE, await(onLoop(() -> appender.prove(stripe, new Witness(at(10), 10)))));
+        assertEquals(Displaced.NONE, await(onLoop(() -> appender.verifyKey(stripe, new ExpectedEntry(at(10), 10)))));
         assertEquals(longs(1, 10), ordinals(all()));
     }
 

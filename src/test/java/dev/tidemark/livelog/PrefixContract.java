@@ -51,8 +51,8 @@ abstract class PrefixContract {
         LiveLog first = opened(1);
         await(first.reserve("ids"));
         await(first.register(STREAM, DESCRIPTION));
-        await(first.bury(STREAM, "one"));
-        await(first.bury(LATER, "two"));
+        await(first.storeTombstone(STREAM, "one"));
+        await(first.storeTombstone(LATER, "two"));
         await(first.dropTombstone(STREAM));
         await(first.close());
         assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(first.reserved()));
@@ -101,7 +101,7 @@ abstract class PrefixContract {
         await(log.createAt(STREAM, 1, DESCRIPTION, at(3)));
         await(log.wake(STREAM, DESCRIPTION, at(9)));
         assertEquals(at(3), await(log.state(stripe)).lastGenerated());
-        await(log.rest(STREAM, at(3)));
+        await(log.removeIdleKeys(STREAM, at(3)));
         assertFalse(await(log.state(stripe)).exists());
         assertEquals(Map.of(), await(log.registered()));
         await(log.wake(STREAM, DESCRIPTION, at(5)));
@@ -134,6 +134,6 @@ abstract class PrefixContract {
         await(ends.replaceVoucher("begun", "late"));
         assertEquals("good", await(ends.voucher()));
         assertEquals(Map.of(), await(ends.all()));
-        assertNotEquals("", await(ends.history()));
+        assertNotEquals("", await(ends.runIds()));
     }
 }

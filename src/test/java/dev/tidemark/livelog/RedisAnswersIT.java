@@ -25,7 +25,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.LiveLogException.Kind;
-import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Waiting;
@@ -278,7 +278,7 @@ final class RedisAnswersIT {
         redis.ask("DEL", key);
         redis.ask("SET", key, "a string");
         LiveLogException said = assertThrows(
-                LiveLogException.class, () -> await(real.onLoop(() -> appender.prove(stripe, Witness.NONE))));
+                LiveLogException.class, () -> await(real.onLoop(() -> appender.verifyKey(stripe, ExpectedEntry.NONE))));
         assertTrue(String.valueOf(said.getMessage()).contains(key + " is a string"), said::getMessage);
         assertEquals(Kind.WRONG_KEY, kindOf(append(List.of(event(1)))));
         assertEquals(Kind.WRONG_KEY, kindOf(append(events(1, 3))));

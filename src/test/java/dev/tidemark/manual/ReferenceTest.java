@@ -218,7 +218,7 @@ class ReferenceTest {
                 List.of(
                         (long) GroupLimits.GROUPS_MAX,
                         (long) GroupLimits.CONSUMERS_MAX,
-                        (long) GroupLimits.KEPT_MAX,
+                        (long) GroupLimits.TRACKED_MAX,
                         (long) GroupLimits.EVENTS_MAX,
                         (long) GroupLimits.NAME_BYTES_MAX,
                         GroupLimits.WAIT_MS_MAX / 1_000,

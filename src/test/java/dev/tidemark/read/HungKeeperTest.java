@@ -24,9 +24,9 @@ import dev.tidemark.keeper.FakeAcknowledged;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.KeeperLimits;
-import dev.tidemark.keeper.MemoryPool;
 import dev.tidemark.keeper.NoSources;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
@@ -90,7 +90,7 @@ class HungKeeperTest {
                 0,
                 new FakeAcknowledged(),
                 false);
-        reservation.ensure(clock.wallMs());
+        reservation.raiseIfNear(clock.wallMs());
         ArchivedState nothing = new ArchivedState() {
             @Override
             public Future<@Nullable Event> newest(LiveStream live) {
@@ -168,7 +168,7 @@ class HungKeeperTest {
         }
 
         @Override
-        public Future<Void> bury(StreamRecord record) {
+        public Future<Void> markDeleted(StreamRecord record) {
             return buried;
         }
 
@@ -246,7 +246,7 @@ class HungKeeperTest {
     }
 
     private static Future<ReadPage> last(Reads.Scan scan) {
-        return scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+        return scan.next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes())
                 .compose(page -> page.end() ? Future.succeededFuture(page) : last(scan));
     }
 

@@ -47,7 +47,7 @@ final class ReadSimulation {
     /** The next steps of readers that pause between two pages. */
     private final List<Runnable> paused = new ArrayList<>();
 
-    private final ReadPace pace;
+    private final ReadLimits pace;
     private final StreamFeeds feeds;
     private @Nullable SimulatedSearches searches;
 
@@ -62,7 +62,7 @@ final class ReadSimulation {
         this.faults = faults;
         packs = seed % 3 > 0;
         this.source = source.apply(world);
-        pace = new ReadPace(
+        pace = new ReadLimits(
                 1 + random.nextInt(20), 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(2), 100);
         feeds = new StreamFeeds(world, pace);
     }

@@ -28,7 +28,7 @@ import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.NewEntries;
-import dev.tidemark.livelog.PageWalk;
+import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
@@ -841,7 +841,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         @Override
         public Future<LiveLogPage> range(StripeId stripe, Position after, Position through, int count) {
             if (!packs.isEmpty()) {
-                return new PageWalk(this::fetch, after, through, count, false, 1).run();
+                return new PageCollector(this::fetch, after, through, count, false, 1).run();
             }
             return command(() -> page(
                     through.isAfter(after) ? redis.subMap(after, false, through, true) : new TreeMap<>(),
@@ -852,7 +852,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         @Override
         public Future<LiveLogPage> rangeReverse(StripeId stripe, Position before, Position from, int count) {
             if (!packs.isEmpty()) {
-                return new PageWalk(this::fetch, before, from, count, true, 1).run();
+                return new PageCollector(this::fetch, before, from, count, true, 1).run();
             }
             return command(() -> page(
                     before.isAfter(from)
@@ -863,7 +863,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         }
 
         /** Each part of a page is a command, so anything may happen between two parts. */
-        private Future<List<PageWalk.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
+        private Future<List<PageCollector.Entry>> fetch(Position start, Position end, int count, boolean reverse) {
             return command(() -> (reverse ? redis.descendingMap() : redis)
                     .subMap(start, true, end, true).keySet().stream()
                             .filter(event -> entryOf(event).id().equals(event))

@@ -6,7 +6,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
@@ -63,7 +63,7 @@ final class RelaySimulation implements Witness.Truth {
             default -> null;
         };
         world.found = striped == null ? world : striped;
-        ReadPace pace = new ReadPace(20, 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(3), 100);
+        ReadLimits pace = new ReadLimits(20, 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(3), 100);
         long ringBytes = 1L << (8 + random.nextInt(10));
         Relays.Options options = new Relays.Options(ringBytes, ringBytes, 1, 1 + random.nextInt(3), pace);
         node = new SimulatedNode(world, random, options, mutation);

@@ -11,7 +11,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.Recorder;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.SubscribeRequest.Slow;
@@ -32,7 +32,7 @@ class RelaysTest {
     private final SimulatedNode node = new SimulatedNode(
             world,
             new Random(1),
-            new Relays.Options(RING_BYTES, 4 << 20, 1, CALLS_MAX, new ReadPace(100, 8_000, 20, 8_000, 50, 4, 100)),
+            new Relays.Options(RING_BYTES, 4 << 20, 1, CALLS_MAX, new ReadLimits(100, 8_000, 20, 8_000, 50, 4, 100)),
             upstream -> upstream);
 
     private record Followed(Recorder recorder, Subscription subscription) {}

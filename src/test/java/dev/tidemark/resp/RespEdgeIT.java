@@ -20,7 +20,7 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandOptions;
-import dev.tidemark.resp.command.PortNotices;
+import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
@@ -137,7 +137,7 @@ class RespEdgeIT {
                         new ClientLimits(10, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
-                        new PortNotices(clock),
+                        new PortWarnings(clock),
                         new VertxLoops(vertx),
                         clock),
                 new RespOptions(

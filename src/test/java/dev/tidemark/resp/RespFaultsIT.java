@@ -24,8 +24,8 @@ import dev.tidemark.ingest.ReadyEvents;
 import dev.tidemark.ingest.Writes;
 import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandOptions;
-import dev.tidemark.resp.command.PortNotices;
-import dev.tidemark.resp.command.Writing;
+import dev.tidemark.resp.command.PortWarnings;
+import dev.tidemark.resp.command.WritePorts;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Streams;
@@ -85,12 +85,12 @@ class RespFaultsIT {
                         vertx,
                         fake(Reads.class),
                         new ServerKeyspace(fake(Streams.class)),
-                        new Writing(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
+                        new WritePorts(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),
                         new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
                         new ClientLimits(10, bytesPerSecond, clock),
-                        new PortNotices(clock),
+                        new PortWarnings(clock),
                         clock),
                 new RespOptions(
                         "127.0.0.1",

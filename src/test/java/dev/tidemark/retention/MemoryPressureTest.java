@@ -32,7 +32,7 @@ class MemoryPressureTest {
     }
 
     private void look(Usage usage, long oldestMs) {
-        pressure.look(usage, () -> oldestMs);
+        pressure.update(usage, () -> oldestMs);
     }
 
     private static Usage used(int percent) {

@@ -58,7 +58,7 @@ class RetentionRoundTest {
                     return fold(stream);
                 }
             },
-            new RetentionBeat(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> isRedisFull, () -> 1),
+            new FoldSchedule(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> isRedisFull, () -> 1),
             world.clock);
 
     private void beats(long ms) {
@@ -138,7 +138,7 @@ class RetentionRoundTest {
         folds.get(0).complete();
         beats(120_000);
         assertEquals(1, folds.size());
-        assertEquals(0, round.looksAhead(), "there is nothing more to come for it");
+        assertEquals(0, round.scheduledChecks(), "there is nothing more to come for it");
     }
 
     @Test
@@ -151,7 +151,7 @@ class RetentionRoundTest {
         beats(61_000);
         folds.get(0).complete();
 
-        beats(RetentionRound.IN_VAIN_LOOK_MS - 200);
+        beats(RetentionRound.IN_VAIN_CHECK_MS - 200);
         assertEquals(1, folds.size());
         changed();
         assertEquals(2, folds.size());
@@ -177,7 +177,7 @@ class RetentionRoundTest {
     void aStreamThatNobodyOpenedIsFoldedWhenItsTimeHasComeAndNotBefore() {
         FixedStream closed = new FixedStream(KeeperWorld.STREAM, Map.of());
         round.run(List.of(closed));
-        round.lookIn(closed, 5_000);
+        round.checkIn(closed, 5_000);
         beats(4_900);
         assertEquals(0, folds.size());
         beats(200);
@@ -187,11 +187,11 @@ class RetentionRoundTest {
     @Test
     void aDeletedStreamIsForgotten() {
         FixedStream deleted = new FixedStream(KeeperWorld.STREAM, Map.of());
-        round.lookIn(deleted, 1_000);
+        round.checkIn(deleted, 1_000);
         deleted.deleted = true;
         beats(2_000);
         assertEquals(0, folds.size());
-        assertEquals(0, round.looksAhead());
+        assertEquals(0, round.scheduledChecks());
     }
 
     @Test

@@ -20,7 +20,7 @@ class RemovalLogTest {
     private void pass(int seconds) {
         for (int i = 0; i < seconds; i++) {
             clock.advanceMs(1_000);
-            removals.beat();
+            removals.tick();
         }
     }
 

@@ -19,13 +19,13 @@ public final class Searches {
             }
 
             @Override
-            public boolean isThere() {
+            public boolean isConnected() {
                 return true;
             }
 
             @Override
             public void skipped(long bytes) {}
         };
-        return new Search(reads, name, Filter.parse(filter), client, new SearchFigures(), ClientMemory.unlimited());
+        return new Search(reads, name, Filter.parse(filter), client, new SearchMetrics(), ClientMemory.unlimited());
     }
 }

@@ -52,7 +52,7 @@ class TimeCountTest implements Search.Client {
     }
 
     @Override
-    public boolean isThere() {
+    public boolean isConnected() {
         return there;
     }
 

@@ -15,14 +15,14 @@ import dev.tidemark.resp.RespEdge;
 import dev.tidemark.resp.RespOptions;
 import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.CommandOptions;
-import dev.tidemark.resp.command.PortNotices;
+import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.ConfigurationLoader;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.support.InstalledRedis;
 import dev.tidemark.support.ServerProcess;
@@ -80,7 +80,7 @@ class RedisSuiteIT {
     }
 
     /** A port for Redis clients that shows what Redis still has. */
-    private int port(ShardFigures parts, PlainRedis redis) throws Exception {
+    private int port(ShardMetrics parts, PlainRedis redis) throws Exception {
         StillInRedis view = new StillInRedis(redis, parts.reads());
         Clock clock = Clock.system();
         ConnectionMemory memory = new ConnectionMemory(256 << 20, () -> Long.MAX_VALUE, clock);
@@ -96,7 +96,7 @@ class RedisSuiteIT {
                         new ClientLimits(100, ClientLimits.NONE, clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
-                        new PortNotices(clock),
+                        new PortWarnings(clock),
                         new VertxLoops(vertx),
                         clock),
                 new RespOptions(
@@ -111,7 +111,7 @@ class RedisSuiteIT {
     }
 
     /** Waits until a rule has found the key, and its entries are taken in. */
-    private static void poll(ShardFigures parts, PlainRedis redis, String key) {
+    private static void poll(ShardMetrics parts, PlainRedis redis, String key) {
         synchronized (redis) {
             if (!redis.text("TYPE", key).equals("stream")) {
                 return;
@@ -137,8 +137,8 @@ class RedisSuiteIT {
             Server server = server(redis);
             try (RedisSwitch both = new RedisSwitch(
                     redis.port(),
-                    port(server.shard().figures(), forView),
-                    key -> poll(server.shard().figures(), forPolls, key))) {
+                    port(server.shard().metrics(), forView),
+                    key -> poll(server.shard().metrics(), forPolls, key))) {
                 var unused = passed(both, List.of("--single", "unit/type/stream", "--tags", "-slow -needs:repl"));
             } finally {
                 server.stop();

@@ -15,7 +15,7 @@ import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisClusterTable;
@@ -32,9 +32,9 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.cluster.ClusterMarks;
 import dev.tidemark.support.load.Ledger;
-import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.backup.BackupCheck;
 import dev.tidemark.tier.sync.TierSync;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Future;
@@ -210,7 +210,7 @@ class ShardIT {
                     host.api.append("cached", Collections.nCopies(50, event)).status() == 201);
         }
         assertEquals(200, host.api.fold("cached").status());
-        assertTrue(host.shards.server(0).shard().figures().keepers().memoryBytes() > 10 << 20);
+        assertTrue(host.shards.server(0).shard().metrics().keepers().memoryBytes() > 10 << 20);
 
         retried.until(
                 () -> other.append("large", Collections.nCopies(250, event)).status() == 201);
@@ -323,7 +323,7 @@ class ShardIT {
         assertEquals(201, old.produce(1, "2").status());
         unused = redis.ask("RENAME", "older", key);
         unused = redis.ask("CLIENT", "KILL", "TYPE", "normal");
-        TierSync tier = old.shards.server(0).shard().figures().tier();
+        TierSync tier = old.shards.server(0).shard().metrics().tier();
         Waiting.await().until(tier::hasUrgent);
 
         if (tierIsBack) {
@@ -487,10 +487,10 @@ class ShardIT {
 
             RedisClusterTable table = new RedisClusterTable(
                     vertx, RedisSettings.of(RedisAddress.parse(settings.get("TIDEMARK_REDIS_URL"))), Clock.system());
-            assertEquals(1, await(table.give(0, 0, "node")).epoch());
+            assertEquals(1, await(table.assignShard(0, 0, "node")).epoch());
 
             far.kill();
-            assertThrows(CompletionException.class, () -> await(table.give(0, 1, "node")));
+            assertThrows(CompletionException.class, () -> await(table.assignShard(0, 1, "node")));
             Waiting.await("the shard feels cut off")
                     .until(() -> host.api.get("/health/ready").text().contains("Sentinels"));
             assertEquals(503, host.produce(1, "2").status());
@@ -637,7 +637,7 @@ class ShardIT {
         Host next = new Host("next");
         for (int hours = 0; hours <= 24; hours++) {
             assertTrue(Files.exists(left));
-            next.shards.lookAtDisk();
+            next.shards.checkDisk();
             days.advanceMs(3_600_000);
         }
         assertFalse(Files.exists(left));
@@ -652,7 +652,7 @@ class ShardIT {
                 shard.archive(shard.streams().find(new StreamName("orders")).id());
         await(old.shards.stop(0, false));
         assertThrows(ArchiveException.class, () -> archive.read(Position.ZERO, Position.MAX, 1, 1));
-        assertEquals(0, shard.figures().archive().openCount());
+        assertEquals(0, shard.metrics().archive().openCount());
     }
 
     private Path preparedRecord(String stream) throws IOException {
@@ -817,7 +817,7 @@ class ShardIT {
     void anOwnerThatLostOnlyTheTierIsFencedAndTheNextEpochUploads() throws IOException {
         Host host = owner(1);
         TierOwner undone = new TierOwner(new DirectoryStore(data.resolve("tier/shard-0")), "undone", 2, data);
-        undone.succeed(undone.newest());
+        undone.claimAfter(undone.newest());
         assertEquals(201, host.produce(0, "1").status());
         Waiting.await().until(() -> host.shards.isFenced(0));
 

@@ -6,7 +6,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.stream.Streams;
@@ -114,7 +114,7 @@ final class StillInRedis {
 
     private static Future<ReadPage> next(
             Reads.Scan scan, boolean descending, long limit, Set<String> ids, List<Slice> kept) {
-        return scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+        return scan.next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes())
                 .compose(page -> {
                     List<Slice> events = page.events().stream()
                             .flatMap(slice -> one(slice).stream())

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.backend.Health.Status;
 import dev.tidemark.event.Limits;
 import dev.tidemark.livelog.process.AppendOnlyFile;
@@ -75,8 +75,8 @@ class DiskWatchTest {
                 return "nfs4";
             }
         };
-        DiskWatch watch = new DiskWatch(data, data, new ArchiveTroubles(), null, () -> 0, (bytes, why) -> {}, mounted);
-        watch.look();
+        DiskWatch watch = new DiskWatch(data, data, new ArchiveFaults(), null, () -> 0, (bytes, why) -> {}, mounted);
+        watch.checkDisks();
         assertEquals(Status.WARNING, watch.state().status());
         assertTrue(watch.state().detail().contains("network file system (nfs4)"));
     }
@@ -175,7 +175,7 @@ class DiskWatchTest {
         return new DiskWatch(
                 data,
                 data,
-                new Archive(data, Limits.DEFAULT).troubles(),
+                new Archive(data, Limits.DEFAULT).faults(),
                 ownRedis ? new AppendOnlyFile(data, 0, () -> rewrites++) : null,
                 () -> redisBytes,
                 (left, why) -> {
@@ -187,6 +187,6 @@ class DiskWatchTest {
 
     private void look(DiskWatch watch, long freeMib) {
         freeBytes = freeMib * MIB;
-        watch.look();
+        watch.checkDisks();
     }
 }

@@ -14,13 +14,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.simulation.machine.World;
-import dev.tidemark.tier.BackupSource;
-import dev.tidemark.tier.BackupSource.Part;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.backup.BackupSource;
+import dev.tidemark.tier.backup.BackupSource.Part;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.segment.Segment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -214,7 +214,7 @@ final class BackupPromises {
     }
 
     /** A restore writes each stream and its journals, up to their ends and with their erasures. Members become stripes, up to their cut. */
-    private void checkIsRestored(Part part, Restore.Backed stream, Map<StreamName, RestoredStream> restored) {
+    private void checkIsRestored(Part part, Restore.BackedUpStream stream, Map<StreamName, RestoredStream> restored) {
         StreamId id = part.id();
         RestoredStream found = restored.get(id.name());
         RestoredStream owner = restored.get(id.name().owner());
@@ -246,9 +246,9 @@ final class BackupPromises {
 
     /** The tier that a cluster's restore makes has each part of the present streams in its shard. */
     void checkShards(IntFunction<ObjectStore> shards) throws IOException {
-        Map<Part, Restore.Backed> backed = backed();
+        Map<Part, Restore.BackedUpStream> backed = backed();
         for (Part part : staying()) {
-            Restore.Backed wanted = backed.get(part);
+            Restore.BackedUpStream wanted = backed.get(part);
             ObjectStore shard = shards.apply(site.shardOf(part.id().name().owner(), Math.max(0, part.member())));
             world.check(
                     streamsIn(shard).stream()
@@ -329,12 +329,12 @@ final class BackupPromises {
         if (losses != model.losses()) {
             return;
         }
-        Map<Part, Restore.Backed> backed = backed();
+        Map<Part, Restore.BackedUpStream> backed = backed();
         List<Part> staying = staying();
         backed.keySet().forEach(part -> checkIsWanted(part, staying, claims));
         for (Part part : staying) {
             StreamRecord record = seen.get(part).record;
-            Restore.Backed found = backed.get(part);
+            Restore.BackedUpStream found = backed.get(part);
             if (claims.incomplete.contains(part.id().name().owner().value())) {
                 continue;
             }
@@ -383,17 +383,17 @@ final class BackupPromises {
         return member == BackupSource.WHOLE ? store : new MemberStore(store, member);
     }
 
-    private Map<Part, Restore.Backed> backed() throws IOException {
-        Map<Part, Restore.Backed> all = new LinkedHashMap<>();
+    private Map<Part, Restore.BackedUpStream> backed() throws IOException {
+        Map<Part, Restore.BackedUpStream> all = new LinkedHashMap<>();
         for (int member = BackupSource.WHOLE; member < site.plan.shards(); member++) {
-            for (Restore.Backed stream : streamsIn(folderOf(member))) {
+            for (Restore.BackedUpStream stream : streamsIn(folderOf(member))) {
                 all.put(new Part(stream.record().id(), member), stream);
             }
         }
         return all;
     }
 
-    private static List<Restore.Backed> streamsIn(ObjectStore folder) throws IOException {
+    private static List<Restore.BackedUpStream> streamsIn(ObjectStore folder) throws IOException {
         return new Restore(folder, restored -> {})
                 .streams(TierListing.of(folder), UnaryOperator.identity(), record -> Long.MAX_VALUE);
     }

@@ -9,13 +9,13 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
-import dev.tidemark.tier.BackupCheck;
-import dev.tidemark.tier.BackupJob;
-import dev.tidemark.tier.BackupRun;
-import dev.tidemark.tier.BackupSource;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.TierContents;
-import dev.tidemark.tier.WithDeleted;
+import dev.tidemark.tier.backup.BackupCheck;
+import dev.tidemark.tier.backup.BackupJob;
+import dev.tidemark.tier.backup.BackupSource;
+import dev.tidemark.tier.backup.UndeletedView;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -200,7 +200,7 @@ final class Backups {
     }
 
     private void check(boolean hasSucceeded, boolean restores) throws IOException {
-        String warning = BackupRun.warning(store).orElse("");
+        String warning = UnfinishedRunFile.warning(store).orElse("");
         world.check(!hasSucceeded || warning.isEmpty(), "after a complete backup there is a %s", warning);
         List<String> unrecorded = new BackupCheck(store).unrecorded();
         world.check(unrecorded.isEmpty(), "in the backup, %s", unrecorded);
@@ -241,7 +241,7 @@ final class Backups {
     }
 
     private ObjectStore withDeleted(List<String> wanted) throws IOException {
-        return WithDeleted.of(store, wanted, world.time.latestWallMs(), warnings::add);
+        return UndeletedView.of(store, wanted, world.time.latestWallMs(), warnings::add);
     }
 
     /** Waits for a command that needs no server. The simulation's own thread counts as an event loop, where no call may block. */

@@ -39,7 +39,7 @@ class CancelledJobsTest {
     void aJobThatIsDueGetsThePlaceOfAnErasedOne(boolean erasesAll) throws Exception {
         play(SERVER, FOLDERS, s -> {
             List<Position> ids = new ArrayList<>();
-            while (ids.size() < GroupLimits.KEPT_MAX) {
+            while (ids.size() < GroupLimits.TRACKED_MAX) {
                 ids.addAll(
                         s.appendAll("jobs", Collections.nCopies(BATCH, "{\"at\":3400000000}"), ProducerHeaders.NONE));
             }
@@ -50,7 +50,7 @@ class CancelledJobsTest {
                 assertEquals(List.of(), take(s));
             }
             assertEquals(
-                    GroupLimits.KEPT_MAX,
+                    GroupLimits.TRACKED_MAX,
                     s.call(backend -> backend.groups().show(GROUP)).scheduledCount());
 
             s.call(backend -> erasesAll

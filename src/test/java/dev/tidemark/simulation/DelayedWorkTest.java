@@ -18,8 +18,8 @@ import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.stream.Losses;
-import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.MemoryStore;
+import dev.tidemark.tier.backup.BackupCheck;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -50,11 +50,12 @@ class DelayedWorkTest {
         MemberDirectory members = new MemberDirectory(
                 (StreamDirectory) owner.shard().streams(),
                 () -> false,
-                owner.shard().figures().ids(),
+                owner.shard().metrics().ids(),
                 owner.machine.clock());
         return owner.await(
                 "the member",
-                owner.begin(() -> members.conform(SPREAD.name(), 1, () -> Future.succeededFuture(Optional.of(head)))));
+                owner.begin(
+                        () -> members.syncWithHead(SPREAD.name(), 1, () -> Future.succeededFuture(Optional.of(head)))));
     }
 
     @ParameterizedTest

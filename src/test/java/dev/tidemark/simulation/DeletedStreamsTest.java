@@ -35,7 +35,7 @@ class DeletedStreamsTest {
     }
 
     private static void assertNoTrouble(ShardScene s) {
-        assertEquals(List.of(), List.copyOf(s.figures().archive().troubles().all()));
+        assertEquals(List.of(), List.copyOf(s.figures().archive().faults().all()));
     }
 
     @ParameterizedTest

@@ -320,7 +320,7 @@ final class ErasingClient {
     void checkSweep() throws IOException {
         for (int looks = 0; exists && isSweeping(); looks++) {
             String trouble = site.shards()
-                    .map(shard -> shard.figures().sweeper().warning())
+                    .map(shard -> shard.metrics().sweeper().warning())
                     .collect(Collectors.joining());
             if (trouble.contains(ArchiveFolder.DAMAGED)) {
                 return;

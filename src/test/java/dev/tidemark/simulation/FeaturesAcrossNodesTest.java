@@ -21,7 +21,7 @@ import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.ingest.body.FramedPart;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
@@ -314,7 +314,7 @@ class FeaturesAcrossNodesTest {
         });
     }
 
-    private static Future<ManyReads.Listed> list(Owner via, String after, int limit) {
+    private static Future<ManyStreamPorts.Listed> list(Owner via, String after, int limit) {
         return via.send(backend -> backend.manyReads().names().list(List.of("o/"), after, limit));
     }
 
@@ -331,7 +331,7 @@ class FeaturesAcrossNodesTest {
                     .map(StreamName::value)
                     .toList();
             assertEquals(
-                    new ManyReads.Listed(reachable.subList(1, 6), List.of(2)),
+                    new ManyStreamPorts.Listed(reachable.subList(1, 6), List.of(2)),
                     scene.await(list(scene.site().ownerOf(0), reachable.get(0), 5)));
         });
     }

@@ -1,8 +1,8 @@
 package dev.tidemark.simulation;
 
-import static dev.tidemark.read.ReadFigures.Place.ARCHIVE;
-import static dev.tidemark.read.ReadFigures.Place.LIVE;
-import static dev.tidemark.read.ReadFigures.Place.MEMORY;
+import static dev.tidemark.read.ReadMetrics.Origin.ARCHIVE;
+import static dev.tidemark.read.ReadMetrics.Origin.LIVE;
+import static dev.tidemark.read.ReadMetrics.Origin.MEMORY;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
@@ -16,7 +16,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.FakeLiveLog;
-import dev.tidemark.read.ReadFigures;
+import dev.tidemark.read.ReadMetrics;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import java.io.IOException;
@@ -132,12 +132,12 @@ class IdleTailsTest {
     }
 
     /** Checks a tail, and that all its events come from one place. */
-    static void assertTailFrom(ReadFigures.Place place, ShardScene s, int n, List<String> all) {
-        long before = s.figures().reads().figures.events(place);
+    static void assertTailFrom(ReadMetrics.Origin place, ShardScene s, int n, List<String> all) {
+        long before = s.figures().reads().metrics.events(place);
         TailAnswer tail = tail(s, n);
         assertTrue(tail.complete());
         assertEquals(all.subList(Math.max(0, all.size() - n), all.size()), events(tail));
-        assertEquals(Math.min(n, all.size()), s.figures().reads().figures.events(place) - before, "from " + place);
+        assertEquals(Math.min(n, all.size()), s.figures().reads().metrics.events(place) - before, "from " + place);
         s.world.time.run(20);
     }
 

@@ -18,7 +18,7 @@ class LeaseScriptsTest {
     @Test
     void aLateResponseToABeatRenewsNoLease() throws Exception {
         play(CLUSTER, FOLDERS, s -> {
-            LiveLog liveLog = s.site.shard(0).figures().live().liveLog();
+            LiveLog liveLog = s.site.shard(0).metrics().live().liveLog();
             s.world.runUntil("beat", 5_000);
             s.site.owner.machine.pause();
             assertFalse(liveLog.isTaken());

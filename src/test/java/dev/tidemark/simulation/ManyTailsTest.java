@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.ManyTails;
 import dev.tidemark.read.TailEntry;
 import dev.tidemark.read.Unread;
@@ -108,9 +108,9 @@ class ManyTailsTest {
             Owner via = scene.owner(StreamKind.PLAIN, 0);
             int cut = scene.site().shardOf(StreamKind.PLAIN.stream, 1);
             scene.isolate(scene.owner(StreamKind.PLAIN, 1));
-            ManyReads.Listed listed =
+            ManyStreamPorts.Listed listed =
                     scene.await(via.send(backend -> backend.manyReads().names().list(List.of(""), "", 9)));
-            assertEquals(new ManyReads.Listed(List.of("plain"), List.of(cut)), listed);
+            assertEquals(new ManyStreamPorts.Listed(List.of("plain"), List.of(cut)), listed);
             List<TailEntry> page = page(
                     via,
                     IntStream.range(0, 200)

@@ -1,6 +1,6 @@
 package dev.tidemark.simulation;
 
-import static dev.tidemark.read.ReadFigures.Place.MEMORY;
+import static dev.tidemark.read.ReadMetrics.Origin.MEMORY;
 import static dev.tidemark.simulation.IdleTailsTest.assertTailFrom;
 import static dev.tidemark.simulation.IdleTailsTest.tail;
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;

@@ -219,7 +219,7 @@ class NodeFaultsTest {
             scene.await(scene.writers().create(PLAIN));
             for (Future<?> request : List.of(
                     old.begin(() -> shard.reads().tail(PLAIN.stream, 1, View.LIVE, 1 << 20)),
-                    old.begin(() -> shard.ingest().look(PLAIN.stream)),
+                    old.begin(() -> shard.ingest().describe(PLAIN.stream)),
                     old.begin(() -> shard.groups().show(new GroupId(PLAIN.stream, "new"))))) {
                 assertEquals(
                         Problem.Kind.UNAVAILABLE, ((Problem) scene.end(request).cause()).kind(), request::toString);

@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.remote.Dialer;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.server.ClusterNode;
 import dev.tidemark.server.config.Configuration;
@@ -215,7 +215,7 @@ abstract class Owner {
         }
 
         @Override
-        public Dialer dialer(ShardPlaces places) {
+        public Dialer dialer(ShardLocations places) {
             return to -> world.links.dial(machine, to).onFailure(refused -> places.refused(to));
         }
 
@@ -227,7 +227,7 @@ abstract class Owner {
                     url,
                     machine,
                     newContext(),
-                    link -> behind.calls().answer(link, Promise.promise().future()));
+                    link -> behind.calls().serve(link, Promise.promise().future()));
             return Future.succeededFuture();
         }
 

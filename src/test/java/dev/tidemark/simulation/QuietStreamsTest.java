@@ -13,7 +13,7 @@ import dev.tidemark.backend.Scrape;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.server.health.HealthChecks;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -152,21 +152,21 @@ class QuietStreamsTest {
 
     /** Runs {@code meanwhile} when the scrape has read the number of idle streams. */
     private static double streamsInMetrics(ShardScene server, Executable meanwhile) {
-        ShardFigures real = server.figures();
+        ShardMetrics real = server.figures();
         IntSupplier idleBefore = () -> {
             int idle = real.idleStreams().getAsInt();
             assertDoesNotThrow(meanwhile);
             return idle;
         };
         List<Object> parts = new ArrayList<>();
-        for (RecordComponent part : ShardFigures.class.getRecordComponents()) {
+        for (RecordComponent part : ShardMetrics.class.getRecordComponents()) {
             parts.add(
                     part.getName().equals("idleStreams")
                             ? idleBefore
                             : assertDoesNotThrow(() -> part.getAccessor().invoke(real)));
         }
-        ShardFigures slow = (ShardFigures)
-                assertDoesNotThrow(() -> ShardFigures.class.getConstructors()[0].newInstance(parts.toArray()));
+        ShardMetrics slow = (ShardMetrics)
+                assertDoesNotThrow(() -> ShardMetrics.class.getConstructors()[0].newInstance(parts.toArray()));
         Scrape scrape = new Scrape();
         new HealthChecks(
                         slow,

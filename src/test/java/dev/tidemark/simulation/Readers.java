@@ -14,7 +14,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.search.Search;
-import dev.tidemark.search.SearchFigures;
+import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Context;
@@ -171,7 +171,7 @@ record Readers(World world, Site site) {
             }
 
             @Override
-            public boolean isThere() {
+            public boolean isConnected() {
                 return true;
             }
 
@@ -185,7 +185,7 @@ record Readers(World world, Site site) {
                 stream.kind.stream,
                 Filter.parse(History.FILTER),
                 client,
-                new SearchFigures(),
+                new SearchMetrics(),
                 site.processes.stream()
                         .filter(process -> process.backend() == backend)
                         .findAny()

@@ -14,7 +14,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.server.OfflineRestore;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events,
         Map<StreamName, RestoredStream> all = new TreeMap<>();
         Path root = directory.resolve("archive");
         try (Archive archives = new Archive(root, Restore.LIMITS, () -> 0)) {
-            for (StreamRecord record : new StreamRecords(root).look().streams()) {
+            for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
                 all.put(record.id().name(), read(record, archives.stream(record), damage.get(record.id())));
             }
         }
@@ -65,7 +65,7 @@ record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events,
         }
         gaps.addAll(page.gaps());
         archive.ordinalsAbove(archive.watermark()).values().stream()
-                .map(ArchivedOrdinals::untold)
+                .map(ArchivedOrdinals::unreportedLoss)
                 .filter(Objects::nonNull)
                 .forEach(gaps::add);
         return new RestoredStream(record, events, gaps, damage);

@@ -21,7 +21,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
@@ -82,8 +82,8 @@ class ScriptedClient {
         start();
     }
 
-    ShardFigures figures() {
-        return site.owner.shard().figures();
+    ShardMetrics figures() {
+        return site.owner.shard().metrics();
     }
 
     /** @throws Problem if the request is refused */

@@ -1,7 +1,7 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -165,14 +165,14 @@ final class ShardSimulation implements BackupTraffic.Others {
 
         model.age();
         collections.forEach(CollectionClient::look);
-        List<ArchiveTroubles.Trouble> damage = site.shards()
-                .flatMap(shard -> shard.figures().archive().troubles().all().stream())
+        List<ArchiveFaults.Fault> damage = site.shards()
+                .flatMap(shard -> shard.metrics().archive().faults().all().stream())
                 .toList();
         world.check(
                 damage.isEmpty() || plan.loss() == Plan.Loss.QUEUE_END,
                 "an archive is damaged: %s",
-                damage.stream().map(ArchiveTroubles.Trouble::stream).toList());
-        if (site.shards().anyMatch(shard -> shard.figures().idleStreams().getAsInt() > 0)) {
+                damage.stream().map(ArchiveFaults.Fault::stream).toList());
+        if (site.shards().anyMatch(shard -> shard.metrics().idleStreams().getAsInt() > 0)) {
             world.count("steps with idle streams");
         }
         for (History stream : streams()) {
@@ -322,7 +322,7 @@ final class ShardSimulation implements BackupTraffic.Others {
 
     /** After a change of Redis, an interim owner waits for the tier like any other. */
     private static boolean servesAsInterim(Shard shard) {
-        return shard.interim().isPresent() && !shard.figures().live().liveLog().waitsForTier();
+        return shard.interim().isPresent() && !shard.metrics().live().liveLog().waitsForTier();
     }
 
     // ---- the end
@@ -338,13 +338,13 @@ final class ShardSimulation implements BackupTraffic.Others {
                                         world.time.latestWallMs(),
                                         site.shards()
                                                 .mapToLong(shard ->
-                                                        shard.figures().ids().startMs())
+                                                        shard.metrics().ids().startMs())
                                                 .max()
                                                 .orElseThrow())
                                 - world.time.wallMs());
         // After days without an owner, lifetimes wait for a minute.
         boolean doubts = site.shards()
-                .anyMatch(shard -> !shard.figures().retentionClock().warning().isEmpty());
+                .anyMatch(shard -> !shard.metrics().retentionClock().warning().isEmpty());
         long restMs = REST_MS + (doubts ? 60_000 : 0);
         while (world.time.elapsedMs() < Math.max(sinceMs, site.calmSinceMs()) + restMs) {
             world.check(world.time.elapsedMs() < endMs, "the shard never gets its archives");

@@ -1,7 +1,7 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ConnectionTurns;
+import dev.tidemark.read.ConnectionScheduler;
 import dev.tidemark.read.Parking;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.SharedSubscription;
@@ -19,7 +19,7 @@ final class SharedConnection {
     /** Number of batches that the buffer still takes. */
     long room = Long.MAX_VALUE;
 
-    final ConnectionTurns turns = new ConnectionTurns(() -> room > 0, loop);
+    final ConnectionScheduler turns = new ConnectionScheduler(() -> room > 0, loop);
     private final Reads reads;
 
     SharedConnection(Owner process) {

@@ -132,7 +132,7 @@ final class Site {
     }
 
     private static boolean hasClaim(Shard shard) {
-        return ((FakePrefix) shard.figures().live().liveLog()).hasClaim();
+        return ((FakePrefix) shard.metrics().live().liveLog()).hasClaim();
     }
 
     void aimAt(int shard) {
@@ -494,7 +494,7 @@ final class Site {
             return String.valueOf(start.cause().getMessage());
         }
         if (plan.losesPower()) {
-            next.machine.watchForces(next.shard().figures().ids()::highMs);
+            next.machine.watchForces(next.shard().metrics().ids()::limitMs);
         }
         return "";
     }

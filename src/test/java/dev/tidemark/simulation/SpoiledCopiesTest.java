@@ -16,8 +16,8 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
-import dev.tidemark.tier.BackupCheck;
 import dev.tidemark.tier.MemoryStore;
+import dev.tidemark.tier.backup.BackupCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -319,7 +319,7 @@ class SpoiledCopiesTest {
             server.stopAndStart();
             server.site.run(SETTLED_MS);
             assertEquals(List.of("last"), server.read("s").events());
-            assertHas(server.figures().archive().troubles().asideWarning(), "remove the file");
+            assertHas(server.figures().archive().faults().asideWarning(), "remove the file");
         });
     }
 

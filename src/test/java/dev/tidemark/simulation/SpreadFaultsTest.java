@@ -12,7 +12,7 @@ import dev.tidemark.group.GroupId;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
@@ -65,7 +65,7 @@ class SpreadFaultsTest {
             List<Position> ids = new ArrayList<>();
             for (int member : List.of(0, 1, 2, 1, 0, 2, 0)) {
                 ids.add(scene.append(stream, member));
-                scene.site().run(4 * Siblings.SLOWNESS);
+                scene.site().run(4 * MemberProgress.SLOWNESS);
             }
             assertEquals(ids.stream().sorted().toList(), ids);
         });

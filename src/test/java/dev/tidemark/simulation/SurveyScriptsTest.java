@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.check.HeadBudget;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFiles;
@@ -74,8 +74,8 @@ class SurveyScriptsTest {
             s.run(10 * MINUTE_MS);
             assertEquals(
                     List.of(files.get(1).getFileName().toString()),
-                    s.figures().archive().troubles().all().stream()
-                            .map(ArchiveTroubles.Trouble::file)
+                    s.figures().archive().faults().all().stream()
+                            .map(ArchiveFaults.Fault::file)
                             .toList());
         });
     }
@@ -99,7 +99,7 @@ class SurveyScriptsTest {
                 s.run(250);
             }
             assertEquals(more + STREAMS.size() * DAYS, headsRead(s));
-            assertFalse(s.figures().archive().hasUnfinishedLook(stream));
+            assertFalse(s.figures().archive().hasUnfinishedCheck(stream));
         });
     }
 }

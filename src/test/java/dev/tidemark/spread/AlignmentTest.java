@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ class AlignmentTest {
     private final long firstMs = world.clock.wallMs() + AHEAD_MS;
 
     private final class Member {
-        final Siblings siblings = new Siblings();
+        final MemberProgress siblings = new MemberProgress();
         final Alignment alignment;
         boolean away;
         boolean current = true;
@@ -44,14 +44,14 @@ class AlignmentTest {
         }
 
         MemberCalls.MemberState answer(MemberCalls.News news) {
-            alignment.heard(news.caughtUpMs(), news.proposedMs());
+            alignment.recordLeads(news.caughtUpMs(), news.proposedMs());
             return new MemberCalls.MemberState(
                     world.state(Position.ZERO, current), Position.ZERO, siblings.caughtUpMs(), alignment.proposedMs());
         }
 
         /** Gives the time of the event's id. */
         Future<Long> append() {
-            return alignment.inStep(() ->
+            return alignment.whenAligned(() ->
                     Future.succeededFuture(Math.max(siblings.firstIdMs(), siblings.idTimeMs(world.clock.wallMs()))));
         }
     }
@@ -143,10 +143,10 @@ class AlignmentTest {
         List<Integer> started = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             if (i == 2) {
-                members[2].alignment.heard(members[2].alignment.proposedMs(), 0);
+                members[2].alignment.recordLeads(members[2].alignment.proposedMs(), 0);
             }
             int number = i;
-            var unused = members[2].alignment.inStep(() -> Future.succeededFuture(started.add(number)));
+            var unused = members[2].alignment.whenAligned(() -> Future.succeededFuture(started.add(number)));
         }
         world.pass(600);
         assertEquals(List.of(0, 1, 2, 3), started);

@@ -30,6 +30,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.spread.merge.SpreadTail;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.Proxy;

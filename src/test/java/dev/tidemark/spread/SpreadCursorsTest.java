@@ -17,6 +17,10 @@ import dev.tidemark.read.StreamState;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.spread.merge.EventRun;
+import dev.tidemark.spread.merge.SpreadFeed;
+import dev.tidemark.spread.merge.SpreadPosition;
+import dev.tidemark.spread.merge.SpreadTail;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -67,7 +71,7 @@ class SpreadCursorsTest {
     }
 
     private Problem.Kind refusal(Cursor cursor) {
-        Future<Void> checked = stream.standing(1_000).compose(standing -> stream.checkReached(standing, cursor));
+        Future<Void> checked = stream.memberStates(1_000).compose(standing -> stream.checkReached(standing, cursor));
         return ((Problem) checked.cause()).kind();
     }
 
@@ -144,7 +148,7 @@ class SpreadCursorsTest {
         assertEquals(List.of(members.id(10, 0), members.id(10, 2), members.id(20, 0), members.id(20, 2)), given);
         assertFalse(tail.complete());
         assertEquals(List.of(1), Objects.requireNonNull(tail.seam()).missingMembers());
-        SpreadPlace place = SpreadPlace.at(members.spread, tail.cursor());
+        SpreadPosition place = SpreadPosition.at(members.spread, tail.cursor());
         assertEquals(
                 List.of(members.id(20, 0), lost.previous(), members.id(20, 2)),
                 List.of(

@@ -3,12 +3,12 @@ package dev.tidemark.support;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.lang.ref.Reference;
 import java.util.concurrent.FutureTask;
 
-/** A thread on which other work overtakes a job at one of its {@link Points}. That work runs on the same thread, so the job must have no lock. */
-public final class Overtaken extends Thread implements Points.Observer {
+/** A thread on which other work overtakes a job at one of its {@link YieldPoints}. That work runs on the same thread, so the job must have no lock. */
+public final class Overtaken extends Thread implements YieldPoints.Observer {
     public interface Attempt {
         /** False if the job has no such point. */
         boolean at(int point) throws Exception;

@@ -13,14 +13,16 @@ import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.cluster.ClusterIdentity;
 import dev.tidemark.cluster.init.ClusterInit;
-import dev.tidemark.cluster.init.InitNote;
-import dev.tidemark.cluster.init.InitNote.State;
+import dev.tidemark.cluster.init.InitMarker;
+import dev.tidemark.cluster.init.InitMarker.State;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.support.Seed;
+import dev.tidemark.tier.backup.Backup;
+import dev.tidemark.tier.backup.Restore;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -112,7 +114,7 @@ class ClusterInitTest {
         for (ObjectStore.Stored object : store.list("")) {
             all.put(object.name(), Arrays.hashCode(store.get(object.name(), 0, (int) object.bytes())));
         }
-        all.remove(InitNote.NAME);
+        all.remove(InitMarker.NAME);
         return all;
     }
 
@@ -131,7 +133,7 @@ class ClusterInitTest {
         for (int number = 0; number < SHARDS; number++) {
             MemoryStore shard = shard(number);
             TierOwner owner = new TierOwner(shard, "node", 1, dir);
-            owner.succeed(owner.newest());
+            owner.claimAfter(owner.newest());
             Restore restore = new Restore(shard, stream -> found.put(stream.stream(), stream.last()));
             var unused = restore.run(Files.createTempDirectory(dir, "shard"), record -> 0);
             StopMark mark = owner.newestMark(restore::hasAllOf);
@@ -166,7 +168,7 @@ class ClusterInitTest {
 
         assertRefused("with 4 shards", () -> node(target, 12));
         assertFalse(node(target, SHARDS).store(dir).isEmpty());
-        assertEquals(List.of(), target.list(InitNote.NAME));
+        assertEquals(List.of(), target.list(InitMarker.NAME));
         assertRefused("a cluster has used this tier", this::init);
     }
 
@@ -255,7 +257,7 @@ class ClusterInitTest {
         stop();
         init();
         TierOwner again = new TierOwner(source, "data", 0, dir);
-        again.succeed(again.newest());
+        again.claimAfter(again.newest());
         assertRefused("has run since", () -> node(target, SHARDS));
         assertEquals(State.COPYING, init().state());
         assertEquals(List.of(), shard(0).list("owner/"));
@@ -310,7 +312,7 @@ class ClusterInitTest {
         MemoryStore other = new MemoryStore();
         Backup.open(other).record(first.id(), RecordText.file(new StreamRecord(first.id(), Map.of(), 1, false)));
         assertRefused("is a backup", () -> init(other, target, plain()));
-        new TierOwner(other, "node", 1, dir).succeed("");
+        new TierOwner(other, "node", 1, dir).claimAfter("");
         assertRefused("belongs to a cluster", () -> init(other, target, plain()));
 
         StreamId adopted = new StreamId(new StreamName("theirs"), Generation.adopted(new Random(SEED)));
@@ -335,14 +337,14 @@ class ClusterInitTest {
         assertRefused(
                 "with 4 shards", () -> init(source, target, new ClusterInit.Options(url, "events", 5, false, false)));
         MemoryStore replaced = new MemoryStore();
-        new TierOwner(replaced, "stranger", 0, dir).succeed("");
+        new TierOwner(replaced, "stranger", 0, dir).claimAfter("");
         assertRefused("another tier", () -> init(replaced, target, plain()));
     }
 
     @Test
     void toAnOlderNodeTheNoteIsTheClaimOfAnotherCluster() throws IOException {
         init();
-        JsonObject claim = Buffer.buffer(target.objects.get(InitNote.NAME)).toJsonObject();
+        JsonObject claim = Buffer.buffer(target.objects.get(InitMarker.NAME)).toJsonObject();
         assertEquals(0, claim.getInteger("shards"));
         assertTrue(List.of("id", "name", "redis").stream().allMatch(field -> claim.getValue(field) instanceof String));
     }

@@ -33,7 +33,7 @@ class EndsAfterLossTest {
 
     private TierOwner claim(long shardEpoch) throws IOException {
         TierOwner owner = new TierOwner(store, "node", shardEpoch, data);
-        owner.succeed(owner.newest());
+        owner.claimAfter(owner.newest());
         return owner;
     }
 
@@ -49,7 +49,7 @@ class EndsAfterLossTest {
         String early = upload("a", 10, 1);
         TierOwner second = claim(2);
         assertEquals(List.of(early), listed(second));
-        second.fixEnds(true);
+        second.storeEnds(true);
         List<String> late = List.of(upload("a", 20, 1), upload("b", 5, 1));
         String own = upload("c", 30, second.begin(second.newest()));
 
@@ -66,7 +66,7 @@ class EndsAfterLossTest {
         store.objects.put(record, new byte[1]);
         TierOwner second = claim(2);
         assertEquals(List.of(record), listed(second));
-        second.fixEnds(false);
+        second.storeEnds(false);
         upload("a", 20, 1);
         String back = upload("b", 5, 1);
         assertEquals(List.of(record, back), listed(claim(3)));
@@ -80,8 +80,8 @@ class EndsAfterLossTest {
         String late = upload("a", 20, 1);
         TierOwner third = new TierOwner(store, "node", 3, data);
         String seen = third.newest();
-        second.fixEnds(true);
-        third.succeed(seen);
+        second.storeEnds(true);
+        third.claimAfter(seen);
 
         assertThrows(IOException.class, second::check);
         assertEquals(List.of(late), listed(third));
@@ -94,7 +94,7 @@ class EndsAfterLossTest {
         assertEquals(List.of(), listed(first));
         TierOwner second = claim(2);
 
-        assertThrows(IOException.class, () -> first.fixEnds(true));
+        assertThrows(IOException.class, () -> first.storeEnds(true));
         second.check();
     }
 

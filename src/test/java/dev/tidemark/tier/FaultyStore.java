@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Random;
 
 /** A store that fails when the test wants that: at random before a call, or after it, so that something is stored without an answer. */
-final class FaultyStore implements ObjectStore {
+public final class FaultyStore implements ObjectStore {
     private final ObjectStore store;
     private final Random random;
     /** Share of the calls that fail, in percent. */
     int failing;
     /** Number of the one call that fails in any case, from 1. */
-    int failingCall;
+    public int failingCall;
 
     /** Runs while a put is on its way. */
     Runnable duringPut = () -> {};
@@ -21,9 +21,9 @@ final class FaultyStore implements ObjectStore {
     Runnable duringDelete = () -> {};
 
     /** Number of calls. */
-    int calls;
+    public int calls;
 
-    FaultyStore(ObjectStore store, Random random) {
+    public FaultyStore(ObjectStore store, Random random) {
         this.store = store;
         this.random = random;
     }

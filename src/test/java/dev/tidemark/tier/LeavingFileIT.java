@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.ArchiveContract;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchiveReader;
@@ -24,6 +23,9 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.read.StreamCopy;
 import dev.tidemark.read.World;
+import dev.tidemark.support.build.Nightly;
+import dev.tidemark.tier.backup.Backup;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierUpload;
 import java.io.ByteArrayInputStream;
@@ -272,7 +274,7 @@ class LeavingFileIT {
             scene.foldOn(0);
             scene.points.undeleted = new Gap(Position.ZERO, scene.real.watermark(), Gap.Reason.EXPIRED);
             scene.foldOn(1);
-            scene.tier.upload.now(scene.sources);
+            scene.tier.upload.uploadNow(scene.sources);
             assertEquals(scene.real.watermark(), scene.tier.safe(scene.real.id()));
         }
     }
@@ -291,7 +293,7 @@ class LeavingFileIT {
                 scene.prune();
                 Tier later = scene.start();
                 // This lists the tier, and looks at no stream.
-                later.upload.now(List.of());
+                later.upload.uploadNow(List.of());
                 ArchiveReader archive = later.over(scene.points.archive, scene.real.id(), 1);
                 scene.during(same -> read.accept(archive), later.upload::finish);
             });

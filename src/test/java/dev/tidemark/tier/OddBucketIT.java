@@ -45,21 +45,21 @@ class OddBucketIT extends TierStoreContract {
     })
     void theTrialNamesARefusedRequest(String kind, String named, boolean usable) throws IOException {
         bucket.refused.add(kind);
-        assertEquals(new StoreTrial(List.of(named + ": 403 AccessDenied"), usable), StoreTrial.of(create(), "id", dir));
+        assertEquals(new StoreProbe(List.of(named + ": 403 AccessDenied"), usable), StoreProbe.of(create(), "id", dir));
     }
 
     @Test
     void theTrialNamesAStoreWithoutRanges() throws IOException {
         bucket.ignoresRanges = true;
         assertEquals(
-                new StoreTrial(List.of("get of a range: it gives the whole object"), false),
-                StoreTrial.of(create(), "id", dir));
+                new StoreProbe(List.of("get of a range: it gives the whole object"), false),
+                StoreProbe.of(create(), "id", dir));
     }
 
     @Test
     void theTrialSaysNothingOfAStoreThatIsAway() {
         bucket.close();
-        assertThrows(IOException.class, () -> StoreTrial.of(create(), "id", dir));
+        assertThrows(IOException.class, () -> StoreProbe.of(create(), "id", dir));
     }
 
     /** More than the buffers of two sockets take. */

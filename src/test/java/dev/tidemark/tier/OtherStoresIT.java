@@ -87,7 +87,7 @@ class OtherStoresIT extends TierStoreContract {
                 .PUT(HttpRequest.BodyPublishers.noBody())
                 .build();
         var unused = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.discarding());
-        assertEquals("", StoreTrial.of(open("ready"), "id", files).warning());
+        assertEquals("", StoreProbe.of(open("ready"), "id", files).warning());
     }
 
     @AfterAll

@@ -33,7 +33,7 @@ public final class QueueSegments {
         }
         List<byte[]> all = new ArrayList<>();
         for (SegmentChain.Part part :
-                SegmentChain.of(parts, true).behind(pruned).parts()) {
+                SegmentChain.of(parts, true).afterPruning(pruned).parts()) {
             ByteArrayOutputStream excerpts = new ByteArrayOutputStream();
             Segment.open(store, part.object()).each(0, excerpts::writeBytes);
             all.add(excerpts.toByteArray());

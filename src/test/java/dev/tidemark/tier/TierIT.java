@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveContract;
@@ -34,6 +33,9 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.append.ProducerHistory;
+import dev.tidemark.support.build.Nightly;
+import dev.tidemark.tier.backup.Backup;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.owner.Tier;
 import dev.tidemark.tier.owner.TierUpload;
 import java.io.ByteArrayInputStream;
@@ -122,7 +124,7 @@ class TierIT {
 
     private void beat(Tier tier) {
         clock.advanceMs(LAG_MS + 1);
-        tier.upload.beat(false);
+        tier.upload.runRound(false);
     }
 
     private List<String> objects() throws IOException {
@@ -293,8 +295,8 @@ class TierIT {
         if (next.count().lost() == 0) {
             assertEquals(next.watermark(), other.safe(next.id()), "Redis must keep what it has of that segment");
         }
-        assertFalse(tiered.isFar(Position.MAX, Position.ZERO));
-        assertTrue(tiered.isFar(next.earliest(), Position.ZERO));
+        assertFalse(tiered.isRemote(Position.MAX, Position.ZERO));
+        assertTrue(tiered.isRemote(next.earliest(), Position.ZERO));
     }
 
     @Test
@@ -414,7 +416,7 @@ class TierIT {
                     Stream.generate(this::request)
                             .limit(upload == 0 ? 10_000 : 1)
                             .toList());
-            tier.upload.now(sources.subList(0, 1));
+            tier.upload.uploadNow(sources.subList(0, 1));
         }
         clock.advanceMs(10 * LAG_MS);
         beat(tier);
@@ -509,7 +511,7 @@ class TierIT {
         int calls = store.calls;
         for (int i = 0; i < 100; i++) {
             clock.advanceMs(500);
-            tier.upload.beat(false);
+            tier.upload.runRound(false);
         }
         assertTrue(store.calls - calls <= 1, "it only looks whether the tier is still its own");
         clock.advanceMs(600_000);
@@ -722,8 +724,8 @@ class TierIT {
         TierOwner paused = new TierOwner(store(), "z", 9, dir);
         String seen = paused.newest();
         TierOwner next = new TierOwner(store(), "a", 10, dir);
-        next.succeed(next.newest());
-        paused.succeed(seen);
+        next.claimAfter(next.newest());
+        paused.claimAfter(seen);
         assertThrows(IOException.class, () -> paused.begin(paused.newest()));
         next.check();
 
@@ -753,7 +755,7 @@ class TierIT {
                 () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken, 0)),
                 moved::add,
                 clock);
-        slow.duringPut = () -> next.upload.beat(false);
+        slow.duringPut = () -> next.upload.runRound(false);
         old.upload.finish();
         assertEquals(safe, old.safe(archive.id()), "the successor hasn't seen that segment");
 
@@ -768,7 +770,7 @@ class TierIT {
 
     private TierOwner claim(long shardEpoch) throws IOException {
         TierOwner owner = new TierOwner(store(), "server" + random.nextInt(1_000_000), shardEpoch, dir);
-        owner.succeed(owner.newest());
+        owner.claimAfter(owner.newest());
         return owner;
     }
 

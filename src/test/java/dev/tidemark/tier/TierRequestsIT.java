@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,17 +60,17 @@ class TierRequestsIT {
         try (TierScene scene = new TierScene(store, dir, 1_000)) {
             scene.stream("early");
             scene.foldAll();
-            scene.tier.upload.beat(false);
+            scene.tier.upload.runRound(false);
             scene.clock.advanceMs(1_000);
             scene.stream("late");
             scene.foldAll();
-            scene.tier.upload.beat(false);
+            scene.tier.upload.runRound(false);
             scene.clock.advanceMs(TierScene.LAG_MS - 999);
-            scene.tier.upload.beat(false);
+            scene.tier.upload.runRound(false);
 
             var unused = store.takeRequests();
             scene.clock.advanceMs(1_000);
-            scene.tier.upload.beat(false);
+            scene.tier.upload.runRound(false);
             assertEquals(Map.of("PUT", 1, "LIST", 1), store.takeRequests());
         }
     }

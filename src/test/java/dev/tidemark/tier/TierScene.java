@@ -91,9 +91,9 @@ final class TierScene implements AutoCloseable {
 
     /** A beat that finds new events, and the one at which they are due. */
     void upload() {
-        tier.upload.beat(false);
+        tier.upload.runRound(false);
         clock.advanceMs(LAG_MS + 1);
-        tier.upload.beat(false);
+        tier.upload.runRound(false);
     }
 
     boolean isCopied(StreamArchive archive) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ abstract class TierStoreContract extends ObjectStoreContract {
     @Test
     void theTrialFindsNothingMissingAndLeavesNothing() throws IOException {
         ObjectStore store = create();
-        assertEquals(new StoreTrial(List.of(), true), StoreTrial.of(store, "id", dir));
+        assertEquals(new StoreProbe(List.of(), true), StoreProbe.of(store, "id", dir));
         assertEquals(List.of(), store.list(""));
     }
 
@@ -28,7 +29,7 @@ abstract class TierStoreContract extends ObjectStoreContract {
         TierOwner before = null;
         for (int epoch = 1; epoch <= 4; epoch++) {
             TierOwner owner = new TierOwner(store, "server", epoch, dir);
-            owner.succeed(owner.newest());
+            owner.claimAfter(owner.newest());
             owner.check();
             if (before != null) {
                 assertThrows(IOException.class, before::check);

@@ -4,8 +4,8 @@ import dev.tidemark.adopt.AdoptVerticle;
 import dev.tidemark.adopt.Adopter;
 import dev.tidemark.adopt.AdoptionStatus;
 import dev.tidemark.adopt.History;
+import dev.tidemark.adopt.IgnoredKeys;
 import dev.tidemark.adopt.KeyPattern;
-import dev.tidemark.adopt.LeftKeys;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -13,7 +13,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.AdoptedStreams;
-import dev.tidemark.keeper.Sources;
+import dev.tidemark.keeper.AdoptionSources;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.source.RedisSources;
@@ -44,7 +44,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The Redis servers that streams are adopted from. Each has a verticle of its own, which runs from {@link #deploy} on. */
-public final class AdoptedSources implements Sources {
+public final class AdoptedSources implements AdoptionSources {
     private static final Logger LOG = LoggerFactory.getLogger(AdoptedSources.class);
     /** Name of a source for which the user chose no name. */
     public static final String DEFAULT = "default";
@@ -80,7 +80,7 @@ public final class AdoptedSources implements Sources {
     private final Clock clock;
     private final Function<LiveStream, ArchiveCount> archived;
     private final Map<String, RedisAddress> addresses;
-    private volatile @Nullable LeftKeys leftKeys;
+    private volatile @Nullable IgnoredKeys leftKeys;
     /** Filled before clients come in, and only read afterwards. */
     private final Map<String, AdoptVerticle> verticles = new LinkedHashMap<>();
 
@@ -114,13 +114,13 @@ public final class AdoptedSources implements Sources {
     public Future<Void> deploy(Ports parts, Consumer<String> deployed) {
         report = new AdoptionReport(parts.reads(), clock);
         Path file = parts.data().resolve(LEFT_KEYS);
-        return vertx.executeBlocking(() -> new LeftKeys(file), false).compose(left -> {
+        return vertx.executeBlocking(() -> new IgnoredKeys(file), false).compose(left -> {
             leftKeys = left;
             return deploy(parts, left, deployed);
         });
     }
 
-    private Future<Void> deploy(Ports parts, LeftKeys left, Consumer<String> deployed) {
+    private Future<Void> deploy(Ports parts, IgnoredKeys left, Consumer<String> deployed) {
         List<Future<String>> starting = new ArrayList<>();
         addresses.forEach((name, address) -> {
             AdoptVerticle verticle = new AdoptVerticle(
@@ -294,7 +294,7 @@ public final class AdoptedSources implements Sources {
 
     @Override
     public void adopted(LiveStream stream, Adoption adoption) {
-        note(adoption, false);
+        setIgnored(adoption, false);
         if (verticles.containsKey(adoption.source())) {
             verticle(adoption).adopter().adopt(stream, adoption);
         } else {
@@ -303,10 +303,10 @@ public final class AdoptedSources implements Sources {
     }
 
     @Override
-    public Future<Void> left(LiveStream stream) {
+    public Future<Void> stopAdopting(LiveStream stream) {
         Adoption adoption = Objects.requireNonNull(stream.adoption());
         // First of all, so that no rule finds the key again meanwhile.
-        note(adoption, true);
+        setIgnored(adoption, true);
         return expired(stream);
     }
 
@@ -338,8 +338,8 @@ public final class AdoptedSources implements Sources {
     }
 
     /** Records whether rules must ignore a key. */
-    private void note(Adoption adoption, boolean left) {
-        LeftKeys keys = leftKeys;
+    private void setIgnored(Adoption adoption, boolean left) {
+        IgnoredKeys keys = leftKeys;
         if (keys != null && keys.set(adoption.source(), adoption.key(), left)) {
             vertx.executeBlocking(
                             () -> {
@@ -401,7 +401,7 @@ public final class AdoptedSources implements Sources {
     }
 
     @Override
-    public Future<Map<String, Object>> look(LiveStream stream, Adoption adoption) {
+    public Future<Map<String, Object>> statusWithGroups(LiveStream stream, Adoption adoption) {
         AdoptVerticle verticle = verticles.get(adoption.source());
         AdoptionReport ask = report;
         Map<String, Object> known = status(stream, adoption);

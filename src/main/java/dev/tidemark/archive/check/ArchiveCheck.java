@@ -45,7 +45,7 @@ public final class ArchiveCheck implements StreamCheck {
 
     private final ArchiveFolder folder;
     private final int excerptBytesMax;
-    private final ProvenEnd proven;
+    private final VerifiedEnd verified;
     private final CheckedFiles files;
     private final CheckRules rules;
     private final @Nullable OpenFiles running;
@@ -67,16 +67,16 @@ public final class ArchiveCheck implements StreamCheck {
     private int filesSeen;
 
     /**
-     * @param proven end of the part that must be intact
+     * @param verified end of the part that must be intact
      * @param running the files of a running server, to which damage is reported; null if no server has them
      */
-    public ArchiveCheck(ArchiveFolder folder, int excerptBytesMax, ProvenEnd proven, @Nullable OpenFiles running) {
+    public ArchiveCheck(ArchiveFolder folder, int excerptBytesMax, VerifiedEnd verified, @Nullable OpenFiles running) {
         this.folder = folder;
         this.excerptBytesMax = excerptBytesMax;
-        this.proven = proven;
+        this.verified = verified;
         files = new CheckedFiles(folder, excerptBytesMax);
         this.running = running;
-        rules = new CheckRules(folder, proven, found::add);
+        rules = new CheckRules(folder, verified, found::add);
     }
 
     /**
@@ -89,7 +89,7 @@ public final class ArchiveCheck implements StreamCheck {
                 Archive.folderOf(root, record.id()),
                 RollFiles.of(record.fixed().roll()),
                 record.id().generation());
-        return new ArchiveCheck(folder, Archive.EXCERPT_BYTES_CEILING, ProvenEnd.ofMarker(folder.path()), null);
+        return new ArchiveCheck(folder, Archive.EXCERPT_BYTES_CEILING, VerifiedEnd.ofMarker(folder.path()), null);
     }
 
     @Override
@@ -100,12 +100,12 @@ public final class ArchiveCheck implements StreamCheck {
         } else {
             readStarts(cycles == null ? list() : cycles);
         }
-        tell();
+        report();
         return new CheckProgress(
                 found, done, filesSeen, position(), bytesTotal, rules.eventsRead, rules.first, rules.last);
     }
 
-    private void tell() {
+    private void report() {
         for (Finding finding : found) {
             if (finding.isDamage() && !finding.file().isEmpty()) {
                 damaged.add(finding.file());
@@ -122,10 +122,10 @@ public final class ArchiveCheck implements StreamCheck {
     private int[] list() {
         // A running server may just be creating a file after the verified part.
         int[] listed = Arrays.stream(folder.cycles())
-                .filter(cycle -> !proven.isBefore(cycle, 0))
+                .filter(cycle -> !verified.isBefore(cycle, 0))
                 .toArray();
         found.addAll(files.others());
-        rules.pruned(Pruning.noted(folder.path()));
+        rules.pruned(Pruning.readMarker(folder.path()));
         cycles = listed;
         return listed;
     }
@@ -150,7 +150,7 @@ public final class ArchiveCheck implements StreamCheck {
         if (Files.exists(folder.file(start.cycle()))) {
             return false;
         }
-        ArchiveTotals pruned = Pruning.noted(folder.path());
+        ArchiveTotals pruned = Pruning.readMarker(folder.path());
         rules.pruned(pruned);
         return start.cycle() < pruned.cycle;
     }
@@ -228,7 +228,7 @@ public final class ArchiveCheck implements StreamCheck {
                         scan.header.spacing() != RollFileHeader.SPACING,
                         () -> firstUnforced(start),
                         () -> newestDay(start));
-            } else if (proven.isBefore(start.content(), open.next)) {
+            } else if (verified.isBefore(start.content(), open.next)) {
                 rules.endOfFile(open, false);
                 closeFile(start);
             } else {

@@ -31,7 +31,7 @@ public final class CheckRules {
     private static final int ALIKE_MAX = 20;
 
     private final ArchiveFolder folder;
-    private final ProvenEnd proven;
+    private final VerifiedEnd verified;
     private final Consumer<Finding> findings;
 
     private final Map<Integer, CheckedOrdinals> ordinals = new TreeMap<>();
@@ -69,14 +69,14 @@ public final class CheckRules {
 
     // The file that is being read.
     private Start file = Start.unusable(0, false, "isn't there");
-    private long firstUnproven = Long.MAX_VALUE;
+    private long firstUnverified = Long.MAX_VALUE;
     private boolean again;
     /** True if no further event is reported for being later than the file's name. A long file has such events. */
-    private boolean outOfRangeTold;
+    private boolean outOfRangeReported;
 
-    CheckRules(ArchiveFolder folder, ProvenEnd proven, Consumer<Finding> findings) {
+    CheckRules(ArchiveFolder folder, VerifiedEnd verified, Consumer<Finding> findings) {
         this.folder = folder;
-        this.proven = proven;
+        this.verified = verified;
         this.findings = findings;
     }
 
@@ -94,21 +94,21 @@ public final class CheckRules {
     }
 
     /** Reports a finding about a file as a whole; {@code event} is the event before it, if that is known. */
-    private void tell(Kind kind, int cycle, Position event, String what) {
+    private void report(Kind kind, int cycle, Position event, String what) {
         findings.accept(new Finding(kind, name(cycle), Finding.NONE, event, what));
     }
 
     /** Reports a finding in the current file. Beyond {@link #ALIKE_MAX} of one kind, findings are only counted. */
-    private void tellHere(Kind kind, long excerpt, Position event, String what) {
+    private void reportHere(Kind kind, long excerpt, Position event, String what) {
         if (alike.merge(kind, 1, Integer::sum) <= ALIKE_MAX) {
             findings.accept(new Finding(kind, name(file.cycle()), excerpt, event, what));
         }
     }
 
-    private void tellRest() {
+    private void reportRest() {
         alike.forEach((kind, count) -> {
             if (count > ALIKE_MAX) {
-                tell(kind, file.cycle(), Position.ZERO, "and " + (count - ALIKE_MAX) + " more like it");
+                report(kind, file.cycle(), Position.ZERO, "and " + (count - ALIKE_MAX) + " more like it");
             }
         });
         alike.clear();
@@ -118,10 +118,10 @@ public final class CheckRules {
 
     /** Reports a file that can't be scanned at all. */
     void unusable(Start start, boolean isNewest) {
-        boolean neverProven = isNewest && proven.cycle() < start.cycle() && proven.by() != ProvenEnd.By.SERVER;
+        boolean neverProven = isNewest && verified.cycle() < start.cycle() && verified.by() != VerifiedEnd.By.SERVER;
         Kind kind = start.unreadable() ? Kind.UNREADABLE : neverProven ? Kind.NOTE : Kind.DAMAGED;
         String more = neverProven ? "; it was never proven to hold anything, and is made again" : "";
-        tell(kind, start.cycle(), Position.ZERO, start.trouble() + more);
+        report(kind, start.cycle(), Position.ZERO, start.trouble() + more);
         unusable.add(start.cycle());
     }
 
@@ -147,19 +147,19 @@ public final class CheckRules {
         hasBlocks |= forBlocks;
         file = start;
         again = before != RollFiles.NONE && before == start.content();
-        outOfRangeTold =
+        outOfRangeReported =
                 start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
-        firstUnproven = Long.MAX_VALUE;
-        if (start.content() == newest && proven.by() != ProvenEnd.By.SERVER) {
-            boolean marked = proven.cycle() == newest;
-            firstUnproven = Math.max(marked ? proven.count() : unforced.first(), newestDay.first());
+        firstUnverified = Long.MAX_VALUE;
+        if (start.content() == newest && verified.by() != VerifiedEnd.By.SERVER) {
+            boolean marked = verified.cycle() == newest;
+            firstUnverified = Math.max(marked ? verified.count() : unforced.first(), newestDay.first());
         }
         if (!start.headerGood()) {
             String what = "has another header than was written; what follows could still be read";
-            tellHere(Kind.DAMAGED, Finding.NONE, last, what);
+            reportHere(Kind.DAMAGED, Finding.NONE, last, what);
         }
         if (again) {
-            tell(Kind.REPEATED, file.cycle(), Position.ZERO, "holds again what " + name(beforeName) + " holds");
+            report(Kind.REPEATED, file.cycle(), Position.ZERO, "holds again what " + name(beforeName) + " holds");
         }
     }
 
@@ -173,32 +173,32 @@ public final class CheckRules {
         if (ended && scan.cutShort) {
             damaged(
                     count,
-                    "from excerpt " + count + " on, byte " + scan.place
+                    "from excerpt " + count + " on, byte " + scan.offset
                             + ", it can't be read, though its header knows " + "of one at byte "
-                            + scan.header.lastPlace() + ": " + scan.trouble);
+                            + scan.header.lastOffset() + ": " + scan.trouble);
         }
-        if (scan.wrongPlaces > 0) {
-            String what = "its index leads to wrong places for " + scan.wrongPlaces + " excerpts, the first is "
-                    + scan.firstWrongPlace;
-            tellHere(Kind.DAMAGED, scan.firstWrongPlace, last, what);
+        if (scan.wrongOffsets > 0) {
+            String what = "its index leads to wrong places for " + scan.wrongOffsets + " excerpts, the first is "
+                    + scan.firstWrongOffset;
+            reportHere(Kind.DAMAGED, scan.firstWrongOffset, last, what);
         }
-        boolean isProven = count <= firstUnproven;
+        boolean isProven = count <= firstUnverified;
         if (!again) {
             missingOrdinals(isProven);
-            if (file.content() == proven.cycle() && count < proven.count()) {
-                String what = "ends with " + count + " excerpts; " + proven.count() + " were proven";
-                tell(Kind.MISSING, file.cycle(), last, what);
+            if (file.content() == verified.cycle() && count < verified.count()) {
+                String what = "ends with " + count + " excerpts; " + verified.count() + " were proven";
+                report(Kind.MISSING, file.cycle(), last, what);
             }
         }
         if (!isProven) {
-            String closed = proven.by() == ProvenEnd.By.NOBODY
+            String closed = verified.by() == VerifiedEnd.By.NOBODY
                     ? "wasn't closed cleanly"
                     : "was written after the last clean stop";
-            String what = closed + ": what stands from excerpt " + firstUnproven
+            String what = closed + ": what stands from excerpt " + firstUnverified
                     + " on is proven at the next start, and folded again where it isn't good";
-            findings.accept(new Finding(Kind.NOTE, name(file.cycle()), firstUnproven, Position.ZERO, what));
+            findings.accept(new Finding(Kind.NOTE, name(file.cycle()), firstUnverified, Position.ZERO, what));
         }
-        tellRest();
+        reportRest();
         if (!again) {
             passed();
         }
@@ -210,7 +210,7 @@ public final class CheckRules {
     }
 
     void unreadable(String trouble) {
-        tell(Kind.UNREADABLE, file.cycle(), last, trouble);
+        report(Kind.UNREADABLE, file.cycle(), last, trouble);
         hole = true;
         damagedSinceWaypoint = Long.MAX_VALUE / 2;
         passed();
@@ -218,12 +218,12 @@ public final class CheckRules {
 
     /** Compares the archive's end with the proven one. */
     void end() {
-        if (last.isBefore(proven.last())) {
-            boolean fileGone = proven.cycle() != RollFiles.NONE && !there.contains(proven.cycle());
-            String what = (fileGone ? missing(proven.cycle()) + ": " : "") + "the archive ends at " + id(last)
-                    + "; W was " + id(proven.last())
-                    + (proven.by() == ProvenEnd.By.SERVER ? "" : " at the last clean stop");
-            String where = fileGone ? name(proven.cycle()) : "";
+        if (last.isBefore(verified.last())) {
+            boolean fileGone = verified.cycle() != RollFiles.NONE && !there.contains(verified.cycle());
+            String what = (fileGone ? missing(verified.cycle()) + ": " : "") + "the archive ends at " + id(last)
+                    + "; W was " + id(verified.last())
+                    + (verified.by() == VerifiedEnd.By.SERVER ? "" : " at the last clean stop");
+            String where = fileGone ? name(verified.cycle()) : "";
             findings.accept(new Finding(Kind.MISSING, where, Finding.NONE, last, what));
         }
     }
@@ -237,8 +237,8 @@ public final class CheckRules {
     void damaged(RollFileScan scan) {
         long count = scan.next - scan.number;
         String which = count == 1
-                ? "excerpt " + scan.number + " at byte " + scan.place + " is damaged: "
-                : "excerpts " + scan.number + " to " + (scan.next - 1) + " from byte " + scan.place
+                ? "excerpt " + scan.number + " at byte " + scan.offset + " is damaged: "
+                : "excerpts " + scan.number + " to " + (scan.next - 1) + " from byte " + scan.offset
                         + " on can't be read: ";
         damaged(scan.number, which + scan.trouble);
         damagedSinceWaypoint += count;
@@ -247,10 +247,10 @@ public final class CheckRules {
     private void damaged(long number, String what) {
         hole = true;
         damagedSinceWaypoint++;
-        boolean isProven = number < firstUnproven;
+        boolean isProven = number < firstUnverified;
         String where = last.equals(Position.ZERO) ? "" : "; behind event " + id(last);
         String more = isProven ? "" : "; it was never proven, and is folded again";
-        tellHere(isProven ? Kind.DAMAGED : Kind.NOTE, number, last, what + where + more);
+        reportHere(isProven ? Kind.DAMAGED : Kind.NOTE, number, last, what + where + more);
     }
 
     void excerpt(RollFileScan scan) {
@@ -259,7 +259,7 @@ public final class CheckRules {
             return;
         }
         if (scan.number == 0 && !excerpt.isWaypoint()) {
-            tellHere(Kind.COUNT, 0, excerpt.key(), "doesn't begin with a waypoint");
+            reportHere(Kind.COUNT, 0, excerpt.key(), "doesn't begin with a waypoint");
         }
         if (excerpt.hasEvents()) {
             hasBlocks |= excerpt.block() != null;
@@ -292,13 +292,13 @@ public final class CheckRules {
             damagedSinceWaypoint++;
             repeated = true;
             String how = id.equals(last) ? " once more" : ", which can't follow " + id(last);
-            tellHere(Kind.REPEATED, number, id, "excerpt " + number + " is event " + id(id) + how);
+            reportHere(Kind.REPEATED, number, id, "excerpt " + number + " is event " + id(id) + how);
             return;
         }
-        if (id.isAfter(folder.rule().last(file.cycle())) && !outOfRangeTold) {
-            outOfRangeTold = true;
+        if (id.isAfter(folder.rule().last(file.cycle())) && !outOfRangeReported) {
+            outOfRangeReported = true;
             String where = ", which belongs into " + name(folder.files().cycleOf(id));
-            tellHere(Kind.SWAPPED, number, id, "excerpt " + number + " is event " + id(id) + where);
+            reportHere(Kind.SWAPPED, number, id, "excerpt " + number + " is event " + id(id) + where);
         }
         ordinal(number, excerpt, id);
         hole = false;
@@ -318,7 +318,7 @@ public final class CheckRules {
         if (!stripe.event(ordinal, id, excerpt.entry())) {
             String what = "excerpt " + number + ", event " + id(id) + ", has ordinal " + ordinal + " of stripe "
                     + excerpt.stripe() + ", which another has had";
-            tellHere(Kind.REPEATED, number, id, what);
+            reportHere(Kind.REPEATED, number, id, what);
         }
     }
 
@@ -327,7 +327,7 @@ public final class CheckRules {
             for (OrdinalRange range : checked.takeMissing()) {
                 if (!hole) {
                     String what = "ordinals " + range + " of stripe " + stripe + " have neither an event nor a gap";
-                    tellHere(isProven ? Kind.ORDINALS : Kind.NOTE, Finding.NONE, last, what);
+                    reportHere(isProven ? Kind.ORDINALS : Kind.NOTE, Finding.NONE, last, what);
                 }
             }
         });
@@ -360,10 +360,10 @@ public final class CheckRules {
         String who = "the waypoint in excerpt " + number;
         if (waypoint.compareKey(last) != 0 && !(hole && waypoint.compareKey(last) > 0)) {
             String what = " stands behind " + id(waypoint.key()) + "; what was read ends at " + id(last);
-            tellHere(Kind.COUNT, number, last, who + what);
+            reportHere(Kind.COUNT, number, last, who + what);
         } else if (isMiscounted(waypoint)) {
             String what = " says that " + waypoint.eventsBefore() + " events were archived before it; there are ";
-            tellHere(Kind.COUNT, number, last, who + what + events);
+            reportHere(Kind.COUNT, number, last, who + what + events);
         }
     }
 
@@ -384,7 +384,7 @@ public final class CheckRules {
         } else if (!continues && expected < pruned.cycle) {
             beforeDoubted = false;
         } else if (!continues && expected != RollFiles.NONE && !there.contains(expected)) {
-            tell(Kind.MISSING, expected, last, missing(expected) + ": " + lostEvents);
+            report(Kind.MISSING, expected, last, missing(expected) + ": " + lostEvents);
         } else if (continues && waypoint.compareKey(last) == 0 && !isMiscounted(waypoint)) {
             beforeDoubted = false;
         } else if (isShort && damagedSinceWaypoint > 0) {
@@ -393,15 +393,15 @@ public final class CheckRules {
         } else if (beforeDoubted) {
             beforeDoubted = false;
             String what = " either: it is another stream's, another generation's or an old copy";
-            tell(Kind.SWAPPED, beforeName, Position.ZERO, "isn't continued by " + name(file.cycle()) + what);
+            report(Kind.SWAPPED, beforeName, Position.ZERO, "isn't continued by " + name(file.cycle()) + what);
         } else if (isShort) {
             String says = ", as " + name(file.cycle()) + " says";
-            tell(Kind.MISSING, beforeName, last, "lacks its end: " + lostEvents + says);
+            report(Kind.MISSING, beforeName, last, "lacks its end: " + lostEvents + says);
         } else {
             beforeDoubted = true;
             String what = ": it is written behind " + waypoint.eventsBefore() + " events, the last one "
                     + id(waypoint.key()) + "; there are " + events + " up to " + id(last);
-            tellHere(Kind.SWAPPED, 0, last, "doesn't continue " + name(beforeName) + what);
+            reportHere(Kind.SWAPPED, 0, last, "doesn't continue " + name(beforeName) + what);
         }
     }
 
@@ -413,7 +413,7 @@ public final class CheckRules {
             return;
         }
         if (isPruned) {
-            tell(
+            report(
                     Kind.NOTE,
                     file.cycle(),
                     waypoint.key(),
@@ -421,10 +421,10 @@ public final class CheckRules {
                             + " before it are in object storage only, or were pruned");
         } else if (expected == RollFiles.NONE) {
             String what = "is the oldest; before it there were " + upTo + " in files that are gone";
-            tell(Kind.MISSING, file.cycle(), waypoint.key(), what);
+            report(Kind.MISSING, file.cycle(), waypoint.key(), what);
         } else {
             String what = missing(expected) + ", and all before it: with it " + upTo;
-            tell(Kind.MISSING, expected, waypoint.key(), what);
+            report(Kind.MISSING, expected, waypoint.key(), what);
         }
     }
 }

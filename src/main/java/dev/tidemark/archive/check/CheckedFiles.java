@@ -142,7 +142,7 @@ final class CheckedFiles {
                 }
             }
         }
-        long last = scan.header.lastPlace();
+        long last = scan.header.lastOffset();
         return new Start(cycle, content, before, last > 0 ? last : size, headerGood, false, "");
     }
 }

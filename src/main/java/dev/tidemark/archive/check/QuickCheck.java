@@ -1,7 +1,7 @@
 package dev.tidemark.archive.check;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveTroubles;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.format.DiskUse;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
@@ -38,7 +38,7 @@ public final class QuickCheck {
      * @param ends sum of the offsets at which the files up to {@code through} end
      * @param bytes the folder's size on disk, as far as the heads that were read show it
      */
-    public record Look(
+    public record Result(
             long changed,
             int through,
             int files,
@@ -47,10 +47,11 @@ public final class QuickCheck {
             boolean isUnfinished,
             long ends,
             long bytes) {
-        public static final Look NONE = new Look(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0, 0);
+        public static final Result NONE =
+                new Result(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0, 0);
 
         /** A folder with faults is read from its start again, because a file may have been mended. */
-        private boolean goesOnWith(int[] cycles) {
+        private boolean continuesWith(int[] cycles) {
             return (isUnfinished || !hasFaults) && files == hash(cycles, through);
         }
     }
@@ -68,32 +69,32 @@ public final class QuickCheck {
      * @param views returns the archive's view, or null if it isn't open; then only the files up to the last clean stop
      *     are checked
      */
-    public Look look(
-            Look before,
+    public Result checkFolder(
+            Result before,
             long changedMs,
             Supplier<@Nullable ArchiveView> views,
-            ArchiveTroubles troubles,
+            ArchiveFaults troubles,
             StreamId stream) {
         ArchiveView view = views.get();
         long changed = changedMs * 31 + (view == null ? RollFiles.NONE : view.end().cycle);
         if (changed == before.changed && (!before.isUnfinished || budget.isEmpty())) {
             return before;
         }
-        ProvenEnd proven = provenBy(view);
+        VerifiedEnd proven = verifiedBy(view);
         int[] cycles = folder.cycles();
         List<String> aside = folder.names().stream()
                 .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
                 .sorted()
                 .toList();
         troubles.putAside(stream, aside.stream().map(folder.path()::resolve).toList());
-        Look from = before.goesOnWith(cycles) ? before : Look.NONE;
+        Result from = before.continuesWith(cycles) ? before : Result.NONE;
         Map<String, String> wrong = new TreeMap<>();
-        Look now = run(from, changed, cycles, proven, wrong);
-        if (!wrong.isEmpty() && provenBy(views.get()).cycle() != proven.cycle()) {
+        Result now = run(from, changed, cycles, proven, wrong);
+        if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != proven.cycle()) {
             // The newest file is another by now, so a pruning may have removed the one that we miss.
-            return Look.NONE;
+            return Result.NONE;
         }
-        troubles.looked(
+        troubles.quickChecked(
                 stream,
                 wrong,
                 file -> isBetween(from, file, now) && Files.exists(folder.path().resolve(file)));
@@ -105,13 +106,13 @@ public final class QuickCheck {
     }
 
     /** True if a file was examined between two results. */
-    private boolean isBetween(Look from, String file, Look to) {
+    private boolean isBetween(Result from, String file, Result to) {
         int cycle = folder.files().cycleOf(file);
         return cycle > from.through && (cycle <= to.through || !to.isUnfinished);
     }
 
-    private ProvenEnd provenBy(@Nullable ArchiveView view) {
-        return view == null ? ProvenEnd.ofMarker(folder.path()) : ProvenEnd.of(view);
+    private VerifiedEnd verifiedBy(@Nullable ArchiveView view) {
+        return view == null ? VerifiedEnd.ofMarker(folder.path()) : VerifiedEnd.of(view);
     }
 
     /**
@@ -121,7 +122,7 @@ public final class QuickCheck {
      * @param proven end of the part to judge: later files are still being created, or are left to recovery
      * @param wrong receives descriptions of the faults, by file
      */
-    private Look run(Look from, long changed, int[] cycles, ProvenEnd proven, Map<String, String> wrong) {
+    private Result run(Result from, long changed, int[] cycles, VerifiedEnd proven, Map<String, String> wrong) {
         CheckedFiles files = new CheckedFiles(folder, Archive.EXCERPT_BYTES_CEILING);
         int[] unread = Arrays.stream(cycles)
                 .filter(cycle -> cycle > from.through && cycle <= proven.cycle())
@@ -156,7 +157,7 @@ public final class QuickCheck {
         int through = read == 0 ? from.through : unread[read - 1];
         long counted = Arrays.stream(cycles).filter(cycle -> cycle <= through).count() + Long.signum(unjudged);
         boolean hasFaults = from.hasFaults || !wrong.isEmpty();
-        return new Look(
+        return new Result(
                 changed,
                 through,
                 hash(cycles, through),
@@ -172,7 +173,7 @@ public final class QuickCheck {
         int expected = start.before().fileBefore;
         String upTo = "events up to " + folder.idText(start.before().last);
         boolean isGone = before == RollFiles.NONE ? start.before().events > 0 : isOther(expected, before);
-        if (!isGone || expected < Pruning.noted(folder.path()).cycle) {
+        if (!isGone || expected < Pruning.readMarker(folder.path()).cycle) {
             return;
         }
         if (before != RollFiles.NONE) {

@@ -57,7 +57,7 @@ final class RollFileScan implements AutoCloseable {
     /** Number of the next excerpt. At the end that is the number of excerpts in the file. */
     long next;
     /** Byte at which the last find begins. */
-    long place;
+    long offset;
     /** Byte up to which the file was read. */
     long at;
     /** Description of the last fault. */
@@ -65,9 +65,9 @@ final class RollFileScan implements AutoCloseable {
     /** True, at the end, if the file continues after the part that could be reached. */
     boolean cutShort;
     /** Number of index entries that don't lead to their excerpt. */
-    long wrongPlaces;
+    long wrongOffsets;
     /** Number of the first excerpt whose index entry is wrong. */
-    long firstWrongPlace;
+    long firstWrongOffset;
 
     RollFileScan(Path file, int excerptBytesMax) throws IOException {
         channel = FileChannel.open(file, StandardOpenOption.READ);
@@ -88,7 +88,7 @@ final class RollFileScan implements AutoCloseable {
     Found read() throws IOException {
         while (true) {
             at = align(at);
-            place = at;
+            offset = at;
             number = next;
             if (at + 4 > size) {
                 return breaks("the file ends at byte " + size);
@@ -123,7 +123,7 @@ final class RollFileScan implements AutoCloseable {
             long low = high - header.spacing();
             int[] spans = new int[header.spacing()];
             Arrays.fill(spans, 1);
-            at = low == 0 ? 0 : header.place(low);
+            at = low == 0 ? 0 : header.offsetOf(low);
             next = low;
             for (Found found = at == 0 && low > 0 ? Found.END : read();
                     found != Found.END && number < high;
@@ -142,12 +142,12 @@ final class RollFileScan implements AutoCloseable {
 
     private Found excerpt(int length) throws IOException {
         if (next % header.spacing() == 0 && next > 0) {
-            long known = header.place(next);
+            long known = header.offsetOf(next);
             if (known > at && isGood(known)) {
                 return breaks("the index has one that is good at byte " + known);
             }
-            if (known != 0 && known != at && wrongPlaces++ == 0) {
-                firstWrongPlace = next;
+            if (known != 0 && known != at && wrongOffsets++ == 0) {
+                firstWrongOffset = next;
             }
         }
         copy(at + 4, length, excerpt);
@@ -170,7 +170,7 @@ final class RollFileScan implements AutoCloseable {
         for (long candidate = (next / header.spacing() + 1) * header.spacing();
                 candidate <= last;
                 candidate += header.spacing()) {
-            long known = header.place(candidate);
+            long known = header.offsetOf(candidate);
             if (known > at && isGood(known)) {
                 trouble = reason.isEmpty() ? "there is an end mark" : reason;
                 at = known;
@@ -178,7 +178,7 @@ final class RollFileScan implements AutoCloseable {
                 return Found.DAMAGED;
             }
         }
-        cutShort = reason.isEmpty() ? header.lastPlace() > place : header.lastPlace() >= place;
+        cutShort = reason.isEmpty() ? header.lastOffset() > offset : header.lastOffset() >= offset;
         trouble = reason;
         return Found.END;
     }

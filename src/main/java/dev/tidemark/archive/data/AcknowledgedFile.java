@@ -125,12 +125,12 @@ public final class AcknowledgedFile implements AutoCloseable {
      * Marks in all slots that later acknowledgements may be missing. The mark is stored, because the next process must
      * know that too.
      */
-    public synchronized void doubtAll() {
+    public synchronized void markAllUncertain() {
         slots.forEach((key, slot) -> new Slot(slot, key).certain(false));
     }
 
     /** True if later acknowledgements may be missing in a slot. */
-    public synchronized boolean hasDoubts() {
+    public synchronized boolean hasUncertainSlots() {
         return slots.entrySet().stream().anyMatch(slot -> !new Slot(slot.getValue(), slot.getKey()).isCertain());
     }
 

@@ -296,7 +296,7 @@ public final class DataDirectory implements AutoCloseable {
      * the same path and host name. A different value after a restart means little, because machines, disks and
      * containers change.
      */
-    public String place() {
+    public String location() {
         Object file;
         try {
             file = Files.readAttributes(path, BasicFileAttributes.class).fileKey();

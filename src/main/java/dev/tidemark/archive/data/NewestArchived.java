@@ -38,7 +38,7 @@ public final class NewestArchived {
     }
 
     /** The newest event by now, also if a restore has written it since this object was made; {@link Position#ZERO} if there is none. */
-    public synchronized Position look() {
+    public synchronized Position current() {
         newest = Position.max(newest, read());
         return newest;
     }

@@ -76,7 +76,7 @@ public final class ReservationFile {
         }
 
         /** True if the newest acknowledged entries may be missing in the Redis with this run id. */
-        public boolean doubts(String runId) {
+        public boolean suspectsLoss(String runId) {
             return !runId.equals(redisRunId) && !REPLICATED.equals(redisRunId);
         }
 
@@ -191,7 +191,7 @@ public final class ReservationFile {
     }
 
     /** Sets the clock whose time is stored with each later reservation. */
-    public void noteRunsAt(LongSupplier believedMs) {
+    public void setRunClock(LongSupplier believedMs) {
         runsAtMs = believedMs;
     }
 

@@ -19,7 +19,7 @@ import java.util.List;
  *
  * <pre>
  *   0x40 position of the last excerpt     0xf0 first level: positions of pages, 8 bytes each
- *   page: head of 4 bytes, name and type; at a multiple of 8 capacity and count, then {@value #PLACES} places of 8 bytes
+ *   page: head of 4 bytes, name and type; at a multiple of 8 capacity and count, then {@value #PAGE_ENTRIES} places of 8 bytes
  * </pre>
  */
 public final class RollFileHeader {
@@ -41,23 +41,23 @@ public final class RollFileHeader {
      */
     public static final int SPACING_OF_BLOCKS = 16;
 
-    private static final int PLACES = 4 << 10;
+    private static final int PAGE_ENTRIES = 4 << 10;
     /** Greatest number of pages. */
     private static final int PAGES_MAX = 4 << 10;
 
     /** Number of entries in a full index. The library accepts no excerpt beyond them. */
-    public static final long PLACES_MAX = (long) PAGES_MAX * PLACES;
+    public static final long INDEX_ENTRIES_MAX = (long) PAGES_MAX * PAGE_ENTRIES;
 
     private static final int PAGES_AT = 0xf0;
     /** No excerpt begins below this position: the first level of the index and its first page come before. */
-    private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PLACES;
+    private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PAGE_ENTRIES;
 
     /** The offset of the first excerpt. */
     public static final int FIRST_EXCERPT_AT = EXCERPTS_FROM + 32;
 
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
 
-    private static final ByteBuffer NO_PLACES = ByteBuffer.allocate(0);
+    private static final ByteBuffer NO_OFFSETS = ByteBuffer.allocate(0);
 
     private static final int NOT_COMPLETE = 0x8000_0000;
     private static final int META_DATA = 0x4000_0000;
@@ -94,8 +94,8 @@ public final class RollFileHeader {
     private final ByteBuffer start;
     private final long[] pages;
     private final int spacing;
-    private ByteBuffer places = NO_PLACES;
-    private int placesOf = -1;
+    private ByteBuffer offsets = NO_OFFSETS;
+    private int offsetsPage = -1;
 
     public RollFileHeader(FileChannel channel) throws IOException {
         this.channel = channel;
@@ -151,7 +151,7 @@ public final class RollFileHeader {
         image.putLong(WRITE_POSITION_AT, lastPlace).putLong(WRITE_POSITION_AT + 8, lastPlace << 32 | last);
         image.putLong(LAST_INDEX_AT, (long) slots * SPACING_OF_BLOCKS);
         image.put(FIRST_LEVEL_HEAD).putLong(PAGES_MAX).putLong(1).putLong(page);
-        image.position(page).put(PADDED_PAGE_HEAD).putLong(PLACES).putLong(slots);
+        image.position(page).put(PADDED_PAGE_HEAD).putLong(PAGE_ENTRIES).putLong(slots);
         for (int slot = 0; slot < slots; slot++) {
             image.putLong(excerpts.get(slot * SPACING_OF_BLOCKS));
         }
@@ -160,12 +160,12 @@ public final class RollFileHeader {
 
     /** True if {@link #image} can describe so many excerpts. */
     public static boolean fitsOnePage(long excerpts) {
-        return excerpts <= (long) PLACES * SPACING_OF_BLOCKS;
+        return excerpts <= (long) PAGE_ENTRIES * SPACING_OF_BLOCKS;
     }
 
     /** Number of excerpts, by the header; 0 if its two fields about the last one disagree. */
     public long count() {
-        long last = lastPlace();
+        long last = lastOffset();
         long placeAndNumber = start.limit() < WRITE_POSITION_END ? 0 : start.getLong(WRITE_POSITION_AT + 8);
         return last >= FIRST_EXCERPT_AT && placeAndNumber >>> 32 == last ? (placeAndNumber & 0xffff_ffffL) + 1 : 0;
     }
@@ -209,7 +209,7 @@ public final class RollFileHeader {
             if (!isInside(pages[page])) {
                 return false;
             }
-            ByteBuffer ofPage = places(page);
+            ByteBuffer ofPage = offsets(page);
             for (int at = 0; at + 8 <= ofPage.limit(); at += 8) {
                 if (!isInside(ofPage.getLong(at))) {
                     return false;
@@ -224,7 +224,7 @@ public final class RollFileHeader {
     }
 
     /** The offset of the last excerpt; 0 if the header's value lies outside the file. */
-    public long lastPlace() {
+    public long lastOffset() {
         long last = start.limit() >= WRITE_POSITION_AT + 8 ? start.getLong(WRITE_POSITION_AT) : 0;
         return isInside(last) ? last : 0;
     }
@@ -234,7 +234,7 @@ public final class RollFileHeader {
      */
     public boolean endsWith(long number, long place) throws IOException {
         long indexed = number - number % spacing;
-        return lastPlace() == place
+        return lastOffset() == place
                 && start.limit() >= LAST_INDEX_END
                 && start.getLong(WRITE_POSITION_AT + 8) == (place << 32 | number)
                 && start.getLong(LAST_INDEX_AT) == indexed + spacing
@@ -244,15 +244,16 @@ public final class RollFileHeader {
 
     /** Compares the heads of the first level and of the last page. Only the library reads them. */
     private boolean hasHeadsFor(long lastSlot) throws IOException {
-        int page = (int) (lastSlot / PLACES);
+        int page = (int) (lastSlot / PAGE_ENTRIES);
         return isHead(KNOWN.length, FIRST_LEVEL_HEAD, page + 1)
-                && isHead(pages[page], pages[page] % 8 == 0 ? PADDED_PAGE_HEAD : PAGE_HEAD, lastSlot % PLACES + 1);
+                && isHead(
+                        pages[page], pages[page] % 8 == 0 ? PADDED_PAGE_HEAD : PAGE_HEAD, lastSlot % PAGE_ENTRIES + 1);
     }
 
     private boolean isHead(long at, byte[] head, long count) throws IOException {
         ByteBuffer wanted = ByteBuffer.allocate(head.length + 16).order(ByteOrder.nativeOrder());
         return read(at, wanted.capacity())
-                .equals(wanted.put(head).putLong(PLACES).putLong(count).flip());
+                .equals(wanted.put(head).putLong(PAGE_ENTRIES).putLong(count).flip());
     }
 
     /** True if a page of the index begins at this offset. */
@@ -266,10 +267,10 @@ public final class RollFileHeader {
     }
 
     /** The offset of an excerpt whose number is a multiple of {@link #spacing}; 0 if the index lacks it. */
-    public long place(long number) throws IOException {
+    public long offsetOf(long number) throws IOException {
         long slot = number / spacing;
-        int at = (int) (slot % PLACES) * 8;
-        ByteBuffer ofPage = slot / PLACES < pages.length ? places((int) (slot / PLACES)) : NO_PLACES;
+        int at = (int) (slot % PAGE_ENTRIES) * 8;
+        ByteBuffer ofPage = slot / PAGE_ENTRIES < pages.length ? offsets((int) (slot / PAGE_ENTRIES)) : NO_OFFSETS;
         long place = at + 8 <= ofPage.limit() ? ofPage.getLong(at) : 0;
         return isInside(place) ? place : 0;
     }
@@ -277,11 +278,11 @@ public final class RollFileHeader {
     /** The number of the last excerpt in the index, a multiple of {@link #spacing}; 0 if there is none. */
     public long lastKnown() throws IOException {
         for (int page = pages.length - 1; page >= 0; page--) {
-            ByteBuffer ofPage = places(page);
+            ByteBuffer ofPage = offsets(page);
             for (int at = ofPage.limit() / 8 * 8 - 8; at >= 0; at -= 8) {
                 long place = ofPage.getLong(at);
                 if (place != 0 && isInside(place)) {
-                    return ((long) page * PLACES + at / 8) * spacing;
+                    return ((long) page * PAGE_ENTRIES + at / 8) * spacing;
                 }
             }
         }
@@ -289,15 +290,15 @@ public final class RollFileHeader {
     }
 
     /** The offsets in an index page; empty if there is no such page. */
-    private ByteBuffer places(int page) throws IOException {
+    private ByteBuffer offsets(int page) throws IOException {
         if (pages[page] == 0 || !isInside(pages[page])) {
-            return NO_PLACES;
+            return NO_OFFSETS;
         }
-        if (placesOf != page) {
-            places = read((pages[page] + PAGE_NAME_BYTES + 7 & ~7L) + 16, 8 * PLACES);
-            placesOf = page;
+        if (offsetsPage != page) {
+            offsets = read((pages[page] + PAGE_NAME_BYTES + 7 & ~7L) + 16, 8 * PAGE_ENTRIES);
+            offsetsPage = page;
         }
-        return places;
+        return offsets;
     }
 
     private ByteBuffer read(long at, int length) throws IOException {

@@ -75,14 +75,14 @@ final class FrameChecks {
         Path path = folder.file(cycle);
         try (FileChannel file = FileChannel.open(path)) {
             RollFileHeader header = new RollFileHeader(file);
-            if (header.count() > 0 && header.lastPlace() > FrameRepair.FILE_BYTES_MAX) {
+            if (header.count() > 0 && header.lastOffset() > FrameRepair.FILE_BYTES_MAX) {
                 return NOT_LONG;
             }
             if (header.count() == 0 || header.verdict() != RollFileHeader.Verdict.GOOD) {
                 return UNCLEAR;
             }
             ByteBuffer key = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-            file.read(key, header.lastPlace() + Integer.BYTES + ExcerptCodec.KEY_AT);
+            file.read(key, header.lastOffset() + Integer.BYTES + ExcerptCodec.KEY_AT);
             long lastMs = key.getLong(0);
             if (lastMs >= folder.files().startMs(cycle + 1)) {
                 return header.count();

@@ -50,10 +50,10 @@ public final class FrameRepair {
     /** Number of excerpts by the header; 0 if that is damaged. */
     private final long count;
     /** No search goes beyond this offset. */
-    private final int lastPlace;
+    private final int lastOffset;
 
     /** The offset of each excerpt so far, including the lost ones. */
-    private final List<Integer> places = new ArrayList<>();
+    private final List<Integer> offsets = new ArrayList<>();
     /** The words that must change, by offset. */
     private final Map<Integer, Integer> changes = new TreeMap<>();
 
@@ -65,12 +65,12 @@ public final class FrameRepair {
         size = (int) Math.min(file.size(), FILE_BYTES_MAX);
         RollFileHeader header = new RollFileHeader(file);
         count = header.count();
-        lastPlace = (int) (count == 0 ? size : Math.min(size, header.lastPlace()));
+        lastOffset = (int) (count == 0 ? size : Math.min(size, header.lastOffset()));
         for (int number = 0; number < count && RollFileHeader.fitsOnePage(number + 1L); number += header.spacing()) {
-            indexed.put((int) header.place(number), number);
+            indexed.put((int) header.offsetOf(number), number);
         }
         if (count > 0 && RollFileHeader.fitsOnePage(count)) {
-            indexed.put(lastPlace, (int) count - 1);
+            indexed.put(lastOffset, (int) count - 1);
         }
     }
 
@@ -101,17 +101,17 @@ public final class FrameRepair {
             boolean hasEvents = excerpt.hasEvents();
             int length = excerpt.length();
             if (next > at) {
-                lost(at, next, numberOf(next) - places.size());
+                lost(at, next, numberOf(next) - offsets.size());
             }
             frame(next, length, true);
             lastKey = key;
             lastEvent = hasEvents ? key : lastEvent;
             at = after(next, length);
         }
-        if (at <= lastPlace && count > places.size()) {
-            lost(at, endOfData(at), count - places.size());
+        if (at <= lastOffset && count > offsets.size()) {
+            lost(at, endOfData(at), count - offsets.size());
         }
-        return RollFileHeader.fitsOnePage(places.size()) && has(at + FRAME_BYTES);
+        return RollFileHeader.fitsOnePage(offsets.size()) && has(at + FRAME_BYTES);
     }
 
     /**
@@ -123,10 +123,10 @@ public final class FrameRepair {
             return at;
         }
         int framed = framedEnd(at);
-        if (framed > 0 && (isGood(framed) || (at == lastPlace && count > 0))) {
+        if (framed > 0 && (isGood(framed) || (at == lastOffset && count > 0))) {
             return isGood(framed) ? framed : -1;
         }
-        for (int place = at + 2 * FRAME_BYTES; place <= lastPlace; place += FRAME_BYTES) {
+        for (int place = at + 2 * FRAME_BYTES; place <= lastOffset; place += FRAME_BYTES) {
             if (isGood(place)) {
                 return place;
             }
@@ -179,7 +179,7 @@ public final class FrameRepair {
             framed.add(end);
         }
         if (end == to && (excerpts <= 0 || excerpts == framed.size())) {
-            places.addAll(framed);
+            offsets.addAll(framed);
             return;
         }
         int at = from;
@@ -192,7 +192,7 @@ public final class FrameRepair {
 
     /** The end of the damaged excerpts that follow the last good one. Only zeros and the library's end mark come after it. */
     private int endOfData(int from) throws IOException {
-        int end = Math.max(framedEnd(lastPlace), after(Math.max(from, lastPlace), FILLER_BYTES));
+        int end = Math.max(framedEnd(lastOffset), after(Math.max(from, lastOffset), FILLER_BYTES));
         for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
             int word = bytes.getInt(at);
             if (word != 0 && (word != END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
@@ -203,7 +203,7 @@ public final class FrameRepair {
     }
 
     private void frame(int place, int length, boolean isGood) throws IOException {
-        places.add(place);
+        offsets.add(place);
         if (framedEnd(place) != after(place, length) || (isGood && bytes.getInt(place) < length)) {
             changes.put(place, length);
         }
@@ -222,7 +222,7 @@ public final class FrameRepair {
     /** Loads the file up to an offset. False if the file ends before that. */
     private boolean has(int end) throws IOException {
         if (end > bytes.limit() && end <= size) {
-            int wanted = Math.min(size, Math.max(2 * bytes.limit(), Math.max(end, lastPlace) + READ_BYTES));
+            int wanted = Math.min(size, Math.max(2 * bytes.limit(), Math.max(end, lastOffset) + READ_BYTES));
             ByteBuffer more = ByteBuffer.allocate(wanted).order(ByteOrder.LITTLE_ENDIAN);
             more.put(bytes);
             while (more.position() < wanted) {
@@ -236,7 +236,7 @@ public final class FrameRepair {
     }
 
     private boolean write() throws IOException {
-        ByteBuffer header = RollFileHeader.image(places).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer header = RollFileHeader.image(offsets).order(ByteOrder.LITTLE_ENDIAN);
         for (int at = 0; at < header.limit(); at += Integer.BYTES) {
             if (header.getInt(at) != bytes.getInt(at)) {
                 changes.put(at, header.getInt(at));

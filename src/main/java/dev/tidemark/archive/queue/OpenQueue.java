@@ -182,7 +182,7 @@ public final class OpenQueue {
     }
 
     /** Throws unless the library has put the last written excerpt at the file and number that {@code end} expects. */
-    public void checkPlace(ArchiveTotals end) {
+    public void checkAddress(ArchiveTotals end) {
         long index = appender().lastIndexAppended();
         if (index != queue.rollCycle().toIndex(end.cycle, end.count - 1)) {
             throw new IllegalStateException("excerpt " + (end.count - 1) + " of " + folder.file(end.cycle)

@@ -129,7 +129,7 @@ public final class RollFileReader extends ExcerptReader {
     /** Number of excerpts according to the file's index; 0 if that can't be read. */
     public long count(int cycle) {
         frames.beforeCount(cycle);
-        return Math.max(0, ask(cycle, () -> tailer().excerptsInCycle(cycle)));
+        return Math.max(0, query(cycle, () -> tailer().excerptsInCycle(cycle)));
     }
 
     /**
@@ -137,14 +137,14 @@ public final class RollFileReader extends ExcerptReader {
      * in another file.
      */
     public long lastFromEnd(int cycle) {
-        long last = ask(cycle, queue::lastIndex);
+        long last = query(cycle, queue::lastIndex);
         return last >= 0 && queue.rollCycle().toCycle(last) == cycle
                 ? queue.rollCycle().toSequenceNumber(last)
                 : -1;
     }
 
     /** Runs a query of the library about a file; -1 if it fails because of damage. */
-    private long ask(int cycle, LongSupplier question) {
+    private long query(int cycle, LongSupplier question) {
         enter();
         try {
             next = -1;

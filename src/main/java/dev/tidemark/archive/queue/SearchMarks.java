@@ -21,7 +21,7 @@ public final class SearchMarks {
     /** Remembers nothing, for excerpts in memory. */
     public static final SearchMarks NONE = new SearchMarks(false);
 
-    private record Mark(ExcerptAddress place, Position key) {}
+    private record Mark(ExcerptAddress address, Position key) {}
 
     /** Null before the first one, because most archives are opened only to write a few events. */
     private volatile @Nullable AtomicReferenceArray<Mark> marks;
@@ -61,7 +61,7 @@ public final class SearchMarks {
     public Position find(int cycle, long number) {
         AtomicReferenceArray<Mark> known = marks;
         Mark mark = known == null ? null : known.get(slot(cycle, number, SLOTS));
-        return mark != null && mark.place.index() == number && mark.place.cycle() == cycle ? mark.key : null;
+        return mark != null && mark.address.index() == number && mark.address.cycle() == cycle ? mark.key : null;
     }
 
     /** Records that a read ended with event {@code last}, and the address at which the next read begins. */
@@ -73,9 +73,9 @@ public final class SearchMarks {
 
     /** The address after the event with which a read ended, or null if that isn't cached. */
     @Nullable
-    public ExcerptAddress behind(Position last) {
+    public ExcerptAddress addressAfter(Position last) {
         Mark read = reads.get(slot(last.ms(), last.seq(), READS));
-        return read != null && read.key.equals(last) ? read.place : null;
+        return read != null && read.key.equals(last) ? read.address : null;
     }
 
     private static int slot(long one, long other, int slots) {

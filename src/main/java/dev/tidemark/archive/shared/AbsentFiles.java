@@ -25,7 +25,8 @@ final class AbsentFiles {
             Optional.ofNullable(CleanClose.read(folder)).ifPresent(end -> expected.add(end.cycle));
         }
         expected.removeAll(cycles(entries));
-        return expected.tailSet(Math.max(0, Math.max(Pruning.noted(entries).cycle, Pruning.noted(index).cycle)), true);
+        return expected.tailSet(
+                Math.max(0, Math.max(Pruning.readMarker(entries).cycle, Pruning.readMarker(index).cycle)), true);
     }
 
     /**

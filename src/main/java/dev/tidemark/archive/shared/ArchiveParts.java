@@ -16,7 +16,7 @@ import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,7 +141,8 @@ final class ArchiveParts {
             return known.loaded;
         }
         RecentPart.Loaded loaded = load(this::folderEnd, isEnough, Splice::forReaders, queue.log()::excerptsForReaders);
-        cached = Points.weak(new WeakReference<>(new Cached(state, end.lastOrdinal(0), end.producers.from(), loaded)));
+        cached = YieldPoints.weak(
+                new WeakReference<>(new Cached(state, end.lastOrdinal(0), end.producers.from(), loaded)));
         return loaded;
     }
 

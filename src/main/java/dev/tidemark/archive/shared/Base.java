@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * The point at which a young stream's recent part begins. The folder has all events up to here. It may have more: after
- * a move, the base rises only once the tier has the moved events too. Stored as {@link Fields} in this order.
+ * a move, the base rises only once the tier has the moved events too. Stored as {@link BinaryFields} in this order.
  *
  * @param isDirect true if folds may have gone to the folder since, so that only the folder knows the stream's end
  * @param size the folder's size when the base was last written
@@ -42,7 +42,7 @@ record Base(Position last, StripeCount count, boolean isDirect, Size size) {
         return ArchiveTotals.of(last, Map.of(0, count));
     }
 
-    void write(Fields to) {
+    void write(BinaryFields to) {
         to.position(last).number(count.lastOrdinal()).number(count.uncounted());
         to.number(count.events()).number(count.lost()).number(count.voided());
         to.number(isDirect ? 1 : 0).number(size.bytes).position(size.earliest).position(size.earliestOnDisk);
@@ -50,14 +50,14 @@ record Base(Position last, StripeCount count, boolean isDirect, Size size) {
 
     static Base read(ByteBuffer from) {
         return new Base(
-                Fields.position(from),
+                BinaryFields.position(from),
                 new StripeCount(
-                        Fields.number(from),
-                        Fields.number(from),
-                        Fields.number(from),
-                        Fields.number(from),
-                        Fields.number(from)),
-                Fields.number(from) == 1,
-                new Size(Fields.number(from), Fields.position(from), Fields.position(from)));
+                        BinaryFields.number(from),
+                        BinaryFields.number(from),
+                        BinaryFields.number(from),
+                        BinaryFields.number(from),
+                        BinaryFields.number(from)),
+                BinaryFields.number(from) == 1,
+                new Size(BinaryFields.number(from), BinaryFields.position(from), BinaryFields.position(from)));
     }
 }

@@ -14,27 +14,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param next maps the stream's current head, or null if it has none, to the new head; returns null to write nothing
  * @param excerpts null if the entry has none
- * @param place computes the stream's new parts, once the number of the entry with these excerpts is known
+ * @param placement computes the stream's new parts, once the number of the entry with these excerpts is known
  */
 @SuppressWarnings("ArrayRecordComponent") // the future makes each change unique
 record Change(
         String name,
         long generation,
-        Function<@Nullable Head, @Nullable Head> next,
+        Function<@Nullable EntryHeader, @Nullable EntryHeader> next,
         byte @Nullable [] excerpts,
-        Place place,
+        Placement placement,
         CompletableFuture<Void> done) {
-    interface Place {
+    interface Placement {
         Summary.Parts in(long entry, Summary.Parts before);
     }
 
     /** A change of the head alone. */
-    static Change of(String name, long generation, Function<@Nullable Head, @Nullable Head> next) {
+    static Change of(String name, long generation, Function<@Nullable EntryHeader, @Nullable EntryHeader> next) {
         return new Change(name, generation, next, null, (entry, before) -> before, new CompletableFuture<>());
     }
 
     /** An entry that belongs to no stream. */
-    static Change of(Head head) {
+    static Change of(EntryHeader head) {
         return of("", 0, none -> head);
     }
 
@@ -57,8 +57,8 @@ record Change(
      * body was written meanwhile.
      */
     static Change ofJoin(Row row, byte[] excerpts, Summary.Parts joined) {
-        Function<@Nullable Head, @Nullable Head> unchanged = head -> {
-            Summary.Parts now = head == null || head.kind() != Head.Kind.STREAM
+        Function<@Nullable EntryHeader, @Nullable EntryHeader> unchanged = head -> {
+            Summary.Parts now = head == null || head.kind() != EntryHeader.Kind.STREAM
                     ? null
                     : Summary.decode(head.summary()).parts();
             return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? head : null;
@@ -73,13 +73,14 @@ record Change(
         return erasure.isSwept() ? excerpts : Blanking.of(excerpts, erasure);
     }
 
-    private static Change of(Row row, Function<@Nullable Head, @Nullable Head> next, byte[] excerpts, Place place) {
+    private static Change of(
+            Row row, Function<@Nullable EntryHeader, @Nullable EntryHeader> next, byte[] excerpts, Placement place) {
         return new Change(row.name, row.generation, next, excerpts, place, new CompletableFuture<>());
     }
 
-    private static Function<@Nullable Head, @Nullable Head> living(Row row, UnaryOperator<Summary> next) {
+    private static Function<@Nullable EntryHeader, @Nullable EntryHeader> living(Row row, UnaryOperator<Summary> next) {
         return head -> {
-            if (head == null || head.kind() != Head.Kind.STREAM) {
+            if (head == null || head.kind() != EntryHeader.Kind.STREAM) {
                 throw Problem.noStream(new StreamName(row.name));
             }
             return head.with(next.apply(Summary.decode(head.summary())));
@@ -90,7 +91,7 @@ record Change(
         return excerpts == null ? 0 : excerpts.length;
     }
 
-    Change with(Function<@Nullable Head, @Nullable Head> other) {
-        return new Change(name, generation, other, excerpts, place, done);
+    Change with(Function<@Nullable EntryHeader, @Nullable EntryHeader> other) {
+        return new Change(name, generation, other, excerpts, placement, done);
     }
 }

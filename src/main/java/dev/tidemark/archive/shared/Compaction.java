@@ -83,7 +83,7 @@ final class Compaction {
         aside = log.aside();
         cut = log.roll();
         // The newest file is never pruned, so write an empty entry to begin a newer one.
-        queue.writer().first(List.of(Change.of(Head.of(Head.Kind.MARK))));
+        queue.writer().first(List.of(Change.of(EntryHeader.of(EntryHeader.Kind.MARK))));
         queue.rows.beginAnew();
     }
 

@@ -21,7 +21,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
 
     void run() {
         Summary summary = row.summary();
-        Position end = folder.prove();
+        Position end = folder.verify();
         // A folder that was restored from the tier has only its newest files.
         Position from = folder.removed().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
@@ -39,7 +39,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
         Chunk events = recent.archive()
                 .forward(from, through, Integer.MAX_VALUE, SharedQueue.BYTES_CEILING, null)
                 .events();
-        var unused = folder.mend(List.of(new Slice(events, 0, events.count())));
+        var unused = folder.repairHoles(List.of(new Slice(events, 0, events.count())));
         Gap left = firstDamage(from, through);
         // Damage that mending has left is repaired by rewriting everything after it, so the recent part must reach the
         // folder's end.

@@ -100,7 +100,7 @@ public final class Moves {
     }
 
     /** Queues the open moves whose events have reached the tier. */
-    public void lookAtTier() {
+    public void checkTier() {
         List<Row> waiting;
         synchronized (this) {
             waiting = copied.isEmpty() ? List.copyOf(open) : List.of();
@@ -215,9 +215,9 @@ public final class Moves {
     private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
         StoredLoss stored = record.loss(0);
         return !summary.isCertain()
-                && (summary.provenOrdinal() > 0
+                && (summary.verifiedOrdinal() > 0
                         || stored == null
-                        || stored.through().isBefore(summary.provenThrough()));
+                        || stored.through().isBefore(summary.verifiedThrough()));
     }
 
     private ArchiveParts parts(Row row) {
@@ -228,11 +228,11 @@ public final class Moves {
 
     private void move(Row row) {
         queue.writer().flush();
-        Head head = SharedQueue.living(row.head(), row.id());
+        EntryHeader head = SharedQueue.living(row.head(), row.id());
         StreamRecord record = queue.rows.record(head);
         boolean isFirst = !row.hasFolder();
         if (!isFirst) {
-            var unused = queue.folder(row.id()).prove();
+            var unused = queue.folder(row.id()).verify();
         }
         SmallArchive unmoved = parts(row).unmoved().archive();
         // Readers get a gap with the next event, so a loss and that event must be on the same side of the base.
@@ -242,7 +242,7 @@ public final class Moves {
         Runnable ends = queue.host().beginMove(row.id());
         if (isFirst) {
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
-            queue.folders.write(record, head.note(), unmoved.bytes());
+            queue.folders.write(record, head.keyState(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
         }
@@ -274,7 +274,7 @@ public final class Moves {
             }
             return;
         }
-        var unused = folder.prove();
+        var unused = folder.verify();
         ArchiveTotals end = folder.totals();
         Summary before = row.summary();
         if (!endsWithEvent(folder)) {
@@ -335,21 +335,21 @@ public final class Moves {
     void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
         queue.writer().flush();
         StreamId id = row.id();
-        Head head = SharedQueue.living(row.head(), id);
+        EntryHeader head = SharedQueue.living(row.head(), id);
         StreamRecord record = queue.rows.record(head);
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(row.summary());
             Runnable ends = queue.host().beginMove(id);
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
-            queue.folders.write(record, head.note(), all);
+            queue.folders.write(record, head.keyState(), all);
             ends.run();
             becomeDirect(row);
             return;
         }
         new MoveRepair(queue, row, queue.folder(id)).run();
         Runnable ends = queue.host().beginMove(id);
-        noteDirect(row);
+        recordDirect(row);
         byte[] unmoved = parts(row).unmoved().archive().bytes();
         var unused = fits.apply(row.summary());
         // Write the piece only once the stream is direct, so that a failure can't leave a folder ahead of a row in use.
@@ -363,7 +363,7 @@ public final class Moves {
      * Writes an entry that makes the next start open the folder to find the stream's end. A row without a base needs
      * none, because its folder is always opened.
      */
-    void noteDirect(Row row) {
+    void recordDirect(Row row) {
         Base base = row.summary().base();
         if (base != null && !base.isDirect()) {
             queue.writer().now(Change.ofSummary(row, now -> now.with(base.direct())));
@@ -382,8 +382,8 @@ public final class Moves {
         if (!queue.writesPieces() || !queue.host().isPlain(id) || !queue.host().mayEnter(id)) {
             return;
         }
-        Position last = folder.prove();
-        boolean isWhole = last.equals(folder.watermark()) && folder.provenOrdinal(0) <= folder.lastOrdinal(0);
+        Position last = folder.verify();
+        boolean isWhole = last.equals(folder.watermark()) && folder.verifiedOrdinal(0) <= folder.lastOrdinal(0);
         if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
             return;
         }
@@ -399,13 +399,13 @@ public final class Moves {
                 ? RollFiles.NONE
                 : RollFiles.of(record.fixed().roll()).cycleOf(first);
         Summary.End known = Summary.End.of(0, firstCycle, first, end, finish == null ? null : finish.reason());
-        Position proven = folder.provenThrough().isAfter(last) ? folder.provenThrough() : Position.ZERO;
+        Position proven = folder.verifiedThrough().isAfter(last) ? folder.verifiedThrough() : Position.ZERO;
         Base base = Base.at(end, size(id, folder, Summary.EMPTY));
         writeRow(id, head -> {
             Summary.Parts old = head == null
                     ? Summary.Parts.NONE
                     : Summary.decode(head.summary()).parts();
-            return Head.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
+            return EntryHeader.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
         });
         // Closing writes the marker of a clean stop, so that a start after a kill has nothing to fsync.
         folder.close();
@@ -417,7 +417,7 @@ public final class Moves {
     }
 
     /** Writes the entry with which a direct stream becomes young. */
-    private void writeRow(StreamId stream, Function<@Nullable Head, @Nullable Head> head) {
+    private void writeRow(StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> head) {
         Row old = queue.row(stream);
         // The stream may still have an old row. Keep the upkeep from dropping it before this call ends.
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
@@ -442,7 +442,7 @@ public final class Moves {
         if (hasFailedEntry) {
             queue.writer().writing.lock();
             try {
-                queue.upkeep().prove();
+                queue.upkeep().verify();
                 hasFailedEntry = false;
             } finally {
                 queue.writer().writing.unlock();

@@ -3,7 +3,7 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.event.id.Generation;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.lang.ref.SoftReference;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,7 +64,7 @@ final class OutdatedParts {
                         .add(entry);
             }
         });
-        found = Points.weak(new SoftReference<>(all));
+        found = YieldPoints.weak(new SoftReference<>(all));
         return all;
     }
 }

@@ -21,7 +21,7 @@ final class Piece {
     /** The archive's summary before this piece. */
     final Summary before;
 
-    private final SmallArchive.Longer excerpts;
+    private final SmallArchive.Appender excerpts;
     private final int firstCycle;
     private Position first = Position.ZERO;
     private Position lostThrough = Position.ZERO;

@@ -41,7 +41,7 @@ public final class QueueCatalog implements YoungStreams {
     /** True if the queue has the tombstone of a stream without a folder. */
     public boolean hasTombstone(StreamId stream) {
         RowState state = queue.state(stream);
-        return state != null && state.kind() == Head.Kind.TOMBSTONE && !state.is(Mark.ENDED_IN_FOLDER);
+        return state != null && state.kind() == EntryHeader.Kind.TOMBSTONE && !state.is(Mark.ENDED_IN_FOLDER);
     }
 
     /** True if a stream's events were lost while it is in use, and no fold has dealt with that yet. */
@@ -77,9 +77,9 @@ public final class QueueCatalog implements YoungStreams {
     }
 
     /** The saved state of an adopted stream's key, as text; empty if there is none. */
-    public String note(StreamId stream) {
+    public String keyState(StreamId stream) {
         Row row = queue.row(stream);
-        return row == null ? "" : row.head().note();
+        return row == null ? "" : row.head().keyState();
     }
 
     /** The position up to which the folder of a young stream has events for certain; null if there is no folder. */
@@ -120,7 +120,7 @@ public final class QueueCatalog implements YoungStreams {
     @Override
     public int count() {
         long moved = queue.moves.direct.stream()
-                .filter(row -> row.kind() == Head.Kind.STREAM)
+                .filter(row -> row.kind() == EntryHeader.Kind.STREAM)
                 .count();
         return rows.streams().size() - (int) moved;
     }

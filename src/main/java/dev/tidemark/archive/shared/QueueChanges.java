@@ -24,19 +24,19 @@ public final class QueueChanges {
     }
 
     public CompletableFuture<Void> create(StreamRecord record) {
-        return change(record.id(), none -> Head.of(record));
+        return change(record.id(), none -> EntryHeader.of(record));
     }
 
     public CompletableFuture<Void> replace(StreamRecord record) {
         return change(record.id(), head -> SharedQueue.living(head, record.id()).with(record));
     }
 
-    public CompletableFuture<Void> note(StreamId stream, String note) {
-        return change(stream, head -> SharedQueue.living(head, stream).withNote(note));
+    public CompletableFuture<Void> storeKeyState(StreamId stream, String note) {
+        return change(stream, head -> SharedQueue.living(head, stream).withKeyState(note));
     }
 
     /** Makes the next fold of a young stream verify its folder, whose files have changed unexpectedly. */
-    public void doubtFolder(StreamId stream) {
+    public void requireFolderCheck(StreamId stream) {
         Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.mark(row, Mark.FOLDER_DOUBTED));
     }
 
@@ -46,7 +46,7 @@ public final class QueueChanges {
      *
      * @param lostThrough end of a loss that no event follows, which the next opening must find again; {@link Position#ZERO} for none
      */
-    public CompletableFuture<Void> rest(StreamId stream, Position lostThrough) {
+    public CompletableFuture<Void> prepareIdle(StreamId stream, Position lostThrough) {
         ArchiveAppender folder = queue.findFolder(stream);
         if (folder != null && !queue.catalog().has(stream)) {
             queue.moves.enter(stream, folder);
@@ -62,14 +62,14 @@ public final class QueueChanges {
             rows.unmark(row, Mark.FOLDER_BEGUN);
         }
         new ArchiveParts(queue, row, stream).checkEnd();
-        rows.rest(row);
+        rows.makeIdle(row);
         Summary now = row.summary();
         if (queue.moves.isOpen(row, now)) {
             queue.moves.folded(row, now);
         }
         Base base = now.base();
         Base.Size size = base == null || folder == null ? null : queue.moves.size(stream, folder, now);
-        boolean doubts = now.end().finish() == null && lostThrough.isAfter(now.provenThrough());
+        boolean doubts = now.end().finish() == null && lostThrough.isAfter(now.verifiedThrough());
         if (!doubts && (base == null || size == null || size.equals(base.size()))) {
             return CompletableFuture.completedFuture(null);
         }
@@ -81,7 +81,7 @@ public final class QueueChanges {
     }
 
     /** Records that a stream is idle, so that its next use checks its newest entry again. */
-    public void rested(StreamId stream) {
+    public void becameIdle(StreamId stream) {
         Optional.ofNullable(queue.row(stream)).ifPresent(row -> rows.unmark(row, Mark.CHECKED));
     }
 
@@ -125,7 +125,7 @@ public final class QueueChanges {
         Row row = queue.row(stream);
         if (row != null
                 && row.is(Mark.ENDED_IN_FOLDER)
-                && (row.kind() == Head.Kind.STREAM || row.is(Mark.LACKS_TOMBSTONE))) {
+                && (row.kind() == EntryHeader.Kind.STREAM || row.is(Mark.LACKS_TOMBSTONE))) {
             queue.writer().now(Change.of(row.name, row.generation, head -> head == null ? null : head.tombstone()));
             rows.unmark(row, Mark.LACKS_TOMBSTONE);
         }
@@ -149,7 +149,8 @@ public final class QueueChanges {
                 : change(stream, head -> head == null ? null : head.gone(queue.wallMs()));
     }
 
-    private CompletableFuture<Void> change(StreamId stream, Function<@Nullable Head, @Nullable Head> next) {
+    private CompletableFuture<Void> change(
+            StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> next) {
         return queue.writer()
                 .later(Change.of(stream.name().value(), stream.generation().number(), next));
     }

@@ -43,7 +43,7 @@ public final class QueueUpkeep {
 
     private final CompactionPace pace;
     /** Wall-clock time of the last check for a due compaction. */
-    private long lookedMs;
+    private long checkedMs;
     /** True if a compaction was requested, for example because the rows have changes that the files lack. */
     private volatile boolean needsCompaction;
 
@@ -66,8 +66,8 @@ public final class QueueUpkeep {
     }
 
     /** Verifies the queue's files, so that lost ones are noticed. Blocks. */
-    public void prove() {
-        long unused = queue.log().prove();
+    public void verify() {
+        long unused = queue.log().verify();
     }
 
     /** Bytes on disk. */
@@ -81,7 +81,8 @@ public final class QueueUpkeep {
      */
     void pruned() {
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
-            var unused = queue.writer().later(Change.of(Head.of(Head.Kind.MARK).gone(queue.wallMs())));
+            var unused = queue.writer()
+                    .later(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
         }
     }
 
@@ -162,7 +163,7 @@ public final class QueueUpkeep {
 
     private void dropMoved(Function<StreamId, Position> copied) {
         Set<Row> moved = queue.moves.direct;
-        moved.removeIf(row -> row.kind() != Head.Kind.STREAM);
+        moved.removeIf(row -> row.kind() != EntryHeader.Kind.STREAM);
         queue.writer()
                 .first(moved.stream()
                         .filter(row -> !copied.apply(row.head().id())
@@ -199,8 +200,8 @@ public final class QueueUpkeep {
      */
     private boolean isErasureDue() {
         long nowMs = wallMs.getAsLong();
-        long setBackMs = Math.max(0, lookedMs - nowMs);
-        lookedMs = nowMs;
+        long setBackMs = Math.max(0, checkedMs - nowMs);
+        checkedMs = nowMs;
         if (rows.removedMs == Long.MAX_VALUE) {
             return false;
         }

@@ -6,7 +6,7 @@ import dev.tidemark.event.id.StreamName;
 import java.util.function.UnaryOperator;
 
 /**
- * A young stream in memory: its newest {@link Head}, in few bytes. An idle stream has no other state in memory. Only
+ * A young stream in memory: its newest {@link EntryHeader}, in few bytes. An idle stream has no other state in memory. Only
  * {@link Rows} writes a row, and any thread reads it without a lock. Take values that must agree from one {@link
  * #state}.
  */
@@ -19,7 +19,7 @@ final class Row {
     /** The time at which the stream is due in the timer queue of {@link Rows}. Guarded by that queue. */
     long dueMs = Long.MAX_VALUE;
 
-    Row(Head head) {
+    Row(EntryHeader head) {
         name = head.name();
         generation = head.generation();
         createdMs = head.timeMs();
@@ -39,16 +39,16 @@ final class Row {
         return new StreamId(new StreamName(name), new Generation(generation));
     }
 
-    Head head() {
+    EntryHeader head() {
         return head(state);
     }
 
-    Head head(RowState at) {
-        return new Head(
-                at.kind(), name, generation, createdMs, at.lifeFromMs(), at.attributes(), at.note(), at.encoded());
+    EntryHeader head(RowState at) {
+        return new EntryHeader(
+                at.kind(), name, generation, createdMs, at.lifeFromMs(), at.attributes(), at.keyState(), at.encoded());
     }
 
-    Head.Kind kind() {
+    EntryHeader.Kind kind() {
         return state.kind();
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 record RowState(
         long entry,
         String attributes,
-        String note,
+        String keyState,
         long lifeFromMs,
         byte[] encoded,
         long[] pieces,
@@ -62,7 +62,7 @@ record RowState(
     }
 
     /** The state of a row until it takes its first head. */
-    static RowState before(Head first) {
+    static RowState before(EntryHeader first) {
         return new RowState(0, "", "", 0, first.summary(), NO_PIECES, null, null, 0);
     }
 
@@ -70,18 +70,20 @@ record RowState(
         return (marks & mark.bit) != 0;
     }
 
-    Head.Kind kind() {
-        return is(Mark.GONE) ? Head.Kind.GONE : is(Mark.BURIED) ? Head.Kind.TOMBSTONE : Head.Kind.STREAM;
+    EntryHeader.Kind kind() {
+        return is(Mark.GONE)
+                ? EntryHeader.Kind.GONE
+                : is(Mark.BURIED) ? EntryHeader.Kind.TOMBSTONE : EntryHeader.Kind.STREAM;
     }
 
     /** False once the stream is deleted. The row of a direct stream may go before that. */
     boolean isAlive() {
-        return kind() == Head.Kind.STREAM || is(Mark.DIRECT);
+        return kind() == EntryHeader.Kind.STREAM || is(Mark.DIRECT);
     }
 
     /** True if the stream is young: it exists, and its row knows its end. */
     boolean isYoung() {
-        return kind() == Head.Kind.STREAM && !is(Mark.DIRECT) && !is(Mark.ENDED_IN_FOLDER);
+        return kind() == EntryHeader.Kind.STREAM && !is(Mark.DIRECT) && !is(Mark.ENDED_IN_FOLDER);
     }
 
     boolean hasFolder() {
@@ -94,7 +96,7 @@ record RowState(
 
     /** True if events were lost while the stream is in use, and no fold has dealt with that yet. */
     boolean hasLost() {
-        return watermark != null && summary().provenOrdinal() > 0;
+        return watermark != null && summary().verifiedOrdinal() > 0;
     }
 
     /** False if the entries of an earlier state may be outdated, so that a compaction may have removed them. */
@@ -140,7 +142,7 @@ record RowState(
 
     RowState with(Mark mark, boolean is) {
         return new RowState(
-                entry, attributes, note, lifeFromMs, encoded, pieces, watermark, copiedBefore, mark.set(marks, is));
+                entry, attributes, keyState, lifeFromMs, encoded, pieces, watermark, copiedBefore, mark.set(marks, is));
     }
 
     /**
@@ -149,17 +151,17 @@ record RowState(
      * @param next the head's summary
      * @param interned the head's attributes, as one object for all rows that have them
      */
-    RowState withEntry(long number, Head head, Summary next, String interned, long copiedThrough) {
+    RowState withEntry(long number, EntryHeader head, Summary next, String interned, long copiedThrough) {
         Position copied = copiedBefore;
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
             copied = before.isBefore(next.last()) ? before : Position.MAX;
         }
-        boolean isBuried = head.kind() == Head.Kind.TOMBSTONE;
+        boolean isBuried = head.kind() == EntryHeader.Kind.TOMBSTONE;
         return new RowState(
                 number,
                 interned,
-                head.note().isEmpty() ? "" : head.note(),
+                head.keyState().isEmpty() ? "" : head.keyState(),
                 head.lifeFromMs(),
                 head.summary(),
                 isBuried ? NO_PIECES : piecesOf(next.parts()),
@@ -178,7 +180,7 @@ record RowState(
         return new RowState(
                 entry,
                 attributes,
-                note,
+                keyState,
                 lifeFromMs,
                 next.encode(),
                 piecesOf(next.parts()),
@@ -190,15 +192,15 @@ record RowState(
     /** See {@link Summary#doubted}. */
     RowState doubted(Position through) {
         byte[] next = summary().doubted(through).encode();
-        return new RowState(entry, attributes, note, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
+        return new RowState(entry, attributes, keyState, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
     }
 
     /** The state without the positions that an idle stream doesn't need. An open loss needs them. */
-    RowState atRest(long copiedThrough) {
+    RowState forIdle(long copiedThrough) {
         Position copied = entry <= copiedThrough ? null : copiedBefore;
-        return summary().provenOrdinal() > 0
+        return summary().verifiedOrdinal() > 0
                 ? this
-                : new RowState(entry, attributes, note, lifeFromMs, encoded, pieces, null, copied, marks);
+                : new RowState(entry, attributes, keyState, lifeFromMs, encoded, pieces, null, copied, marks);
     }
 
     private long[] piecesOf(Summary.Parts parts) {

@@ -73,7 +73,7 @@ final class Rows {
     /** The newest unreadable entry whose stream is unknown; 0 if there is none. */
     long doubtedThrough;
 
-    void apply(long entry, Head head) {
+    void apply(long entry, EntryHeader head) {
         switch (head.kind()) {
             case STREAM, TOMBSTONE -> put(entry, head);
             case GONE -> {
@@ -86,10 +86,10 @@ final class Rows {
         }
     }
 
-    private void put(long entry, Head head) {
+    private void put(long entry, EntryHeader head) {
         Row known = find(head.name(), head.generation());
         Row row = known == null ? new Row(head) : known;
-        Head before = known == null ? null : known.head();
+        EntryHeader before = known == null ? null : known.head();
         long weight = head.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
         Summary summary = Summary.decode(head.summary());
@@ -108,7 +108,7 @@ final class Rows {
         }
         if (before == null || !before.hasRecordOf(head)) {
             awaitedThrough = entry;
-            hasBuried |= head.kind() == Head.Kind.TOMBSTONE;
+            hasBuried |= head.kind() == EntryHeader.Kind.TOMBSTONE;
         }
         if (!lastAttributes.equals(head.attributes())) {
             lastAttributes = head.attributes().intern();
@@ -117,7 +117,7 @@ final class Rows {
         row.change(now -> now.withEntry(entry, head, summary, lastAttributes, copiedThrough));
         withPieces += row.state().hasPieces() ? 1 : 0;
         folderBytes.addAndGet(summary.folderBytes() - folderBefore);
-        if (head.kind() == Head.Kind.TOMBSTONE) {
+        if (head.kind() == EntryHeader.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
             byName.remove(row);
         } else if (known == null) {
@@ -138,7 +138,7 @@ final class Rows {
     }
 
     /** Replaces a row's head in memory only. The files get the change later. Must precede any use of the streams. */
-    void amend(Row row, Head head) {
+    void amend(Row row, EntryHeader head) {
         apply(row.state().entry(), head);
     }
 
@@ -168,8 +168,8 @@ final class Rows {
     }
 
     /** Drops the state that an idle stream doesn't need. */
-    void rest(Row row) {
-        row.change(now -> now.atRest(copiedThrough));
+    void makeIdle(Row row) {
+        row.change(now -> now.forIdle(copiedThrough));
     }
 
     /** Resets the counts that trigger a compaction, because one has just begun. */
@@ -177,7 +177,7 @@ final class Rows {
         writtenBytes = 0;
         removedMs = Long.MAX_VALUE;
         synchronized (due) {
-            due.removeIf(next -> next.row.kind() != Head.Kind.STREAM || next.row.dueMs != next.atMs);
+            due.removeIf(next -> next.row.kind() != EntryHeader.Kind.STREAM || next.row.dueMs != next.atMs);
         }
     }
 
@@ -203,7 +203,7 @@ final class Rows {
         return tombstones.values();
     }
 
-    StreamRecord record(Head head) {
+    StreamRecord record(EntryHeader head) {
         if (parsed.size() > PARSED_MAX) {
             parsed.clear();
         }

@@ -48,7 +48,7 @@ public final class SharedFiles implements Folders {
      * Name of the marker file that remains when a compaction removes damaged files. Health and checks report it like
      * any file that was put aside.
      */
-    private static final String LOSS_NOTE = "earlier" + RollFiles.SUFFIX + ArchiveFolder.DAMAGED;
+    private static final String LOSS_MARKER = "earlier" + RollFiles.SUFFIX + ArchiveFolder.DAMAGED;
 
     /** The settings of both folders. */
     public static final Map<Setting, Object> SETTINGS =
@@ -131,7 +131,7 @@ public final class SharedFiles implements Folders {
         }
         boolean wasNeeded = Files.exists(needed);
         load(queue, entries, index);
-        lookForAbsentFiles(queue, entries, index, wasNeeded);
+        checkAbsentFiles(queue, entries, index, wasNeeded);
         queue.admit(true);
         if (hasPieces) {
             queue.beginPieces();
@@ -143,7 +143,7 @@ public final class SharedFiles implements Folders {
      * Fails the start if a file of the queue is missing and the tier can't replace it. The first use of its streams
      * would make their loss final.
      */
-    private void lookForAbsentFiles(SharedQueue queue, StreamRecord entries, StreamRecord index, boolean areNeeded)
+    private void checkAbsentFiles(SharedQueue queue, StreamRecord entries, StreamRecord index, boolean areNeeded)
             throws IOException {
         Path folder = archives.stream(entries).path();
         for (int cycle : AbsentFiles.of(folder, archives.stream(index).path())) {
@@ -160,9 +160,9 @@ public final class SharedFiles implements Folders {
      * Writes a marker file that causes a health warning. The damaged file itself can't stay as the evidence, because it
      * may hold deleted streams.
      */
-    public static void noteLoss(Path folder) throws IOException {
+    public static void writeLossMarker(Path folder) throws IOException {
         Disk.replace(
-                folder.resolve(LOSS_NOTE),
+                folder.resolve(LOSS_MARKER),
                 "Entries of the shared queue couldn't be read. Streams that have lost events have gaps.\n",
                 true);
     }
@@ -295,7 +295,7 @@ public final class SharedFiles implements Folders {
             archives.delete(record.id());
             records.create(record);
             if (!note.isEmpty()) {
-                Disk.replace(archives.stream(record).path().resolve(SharedQueue.NOTE_FILE), note, false);
+                Disk.replace(archives.stream(record).path().resolve(SharedQueue.KEY_STATE_FILE), note, false);
             }
             ArchiveRebuild folder = new ArchiveRebuild(archives, record, Position.ZERO, foldMs -> {});
             folder.take(excerpts);

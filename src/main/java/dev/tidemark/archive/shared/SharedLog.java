@@ -58,9 +58,9 @@ final class SharedLog {
     private static final byte[] NO_EXCERPTS = new byte[0];
 
     /** Receives entries in order. */
-    interface Taker {
+    interface EntryHandler {
         /** @param excerpts the rest of the entry; valid during the call */
-        void take(long entry, Head head, ByteBuffer excerpts);
+        void take(long entry, EntryHeader head, ByteBuffer excerpts);
     }
 
     private final Generation generation;
@@ -68,7 +68,7 @@ final class SharedLog {
     private final ArchiveAppender index;
     private final long fileBytes;
     /** The highest entry number that was assigned. Numbers of failed writes aren't reused. */
-    private long given;
+    private long assigned;
     /** The highest number that was written. */
     private volatile long written;
     /** The end of the newest loss of files that later entries follow. */
@@ -151,13 +151,13 @@ final class SharedLog {
 
     /**
      * Opens both archives, and passes on the heads of all entries. Entries that can't be read anywhere are passed as
-     * {@link Head.Kind#DOUBT}.
+     * {@link EntryHeader.Kind#DOUBT}.
      */
-    void load(Taker to) {
+    void load(EntryHandler to) {
         entries.open();
         index.open();
-        written = Math.max(entries.provenThrough().ms(), indexed());
-        given = Math.max(EventId.EPOCH_MS, written);
+        written = Math.max(entries.verifiedThrough().ms(), indexed());
+        assigned = Math.max(EventId.EPOCH_MS, written);
         heads(0, written, to);
     }
 
@@ -167,7 +167,7 @@ final class SharedLog {
     }
 
     /** Passes on the heads of a range of entries, from the index where possible. Any thread. */
-    void heads(long after, long through, Taker to) {
+    void heads(long after, long through, EntryHandler to) {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
         while (done < indexed) {
@@ -203,56 +203,57 @@ final class SharedLog {
             return false;
         }
         long after = Math.max(last - COMPARED_ENTRIES, Math.max(pruned(entries), pruned(index)));
-        NavigableMap<Long, Head> here = new TreeMap<>();
+        NavigableMap<Long, EntryHeader> here = new TreeMap<>();
         heads(after, last, (entry, head, excerpts) -> here.put(entry, head));
-        Map<Long, Head> there = new HashMap<>();
+        Map<Long, EntryHeader> there = new HashMap<>();
         readCopy(after, last, (entry, head, excerpts) -> there.put(entry, head), (from, through) -> {});
         return there.entrySet().stream().allMatch(copied -> {
-            Map.Entry<Long, Head> own = here.ceilingEntry(copied.getKey());
+            Map.Entry<Long, EntryHeader> own = here.ceilingEntry(copied.getKey());
             return own != null
-                    && (own.getValue().kind() == Head.Kind.DOUBT
+                    && (own.getValue().kind() == EntryHeader.Kind.DOUBT
                             || Arrays.equals(
                                     own.getValue().entry(NO_EXCERPTS),
                                     copied.getValue().entry(NO_EXCERPTS)));
         });
     }
 
-    private void replay(long after, long through, Taker to) {
+    private void replay(long after, long through, EntryHandler to) {
         for (long done = after; done < through; ) {
             done = read(done, through, to);
         }
     }
 
     /** Passes on one page of entries, and returns the number up to which the range is covered. */
-    long read(long after, long through, Taker to) {
-        Lack doubt = (from, last) -> to.take(last, Head.of(Head.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS));
-        return page(entries, after, through, to, (from, last) -> readCopy(from, last, notingUse(to), doubt));
+    long read(long after, long through, EntryHandler to) {
+        HoleHandler doubt =
+                (from, last) -> to.take(last, EntryHeader.of(EntryHeader.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS));
+        return page(entries, after, through, to, (from, last) -> readCopy(from, last, recordingUse(to), doubt));
     }
 
-    private Taker notingUse(Taker to) {
+    private EntryHandler recordingUse(EntryHandler to) {
         return (entry, head, excerpts) -> {
             usedCopy.set(true);
             to.take(entry, head, excerpts);
         };
     }
 
-    private void readCopy(long after, long through, Taker to, Lack lack) {
+    private void readCopy(long after, long through, EntryHandler to, HoleHandler lack) {
         QueueCopy uploaded = copy;
         if (uploaded == null) {
             lack.between(after, through);
             return;
         }
         for (long done = after; done < through; ) {
-            done = give(uploaded.read(at(done), at(through), PAGE_ENTRIES, PAGE_BYTES), done, through, to, lack);
+            done = deliver(uploaded.read(at(done), at(through), PAGE_ENTRIES, PAGE_BYTES), done, through, to, lack);
         }
     }
 
     /** Handles a range of entries that can't be read. */
-    private interface Lack {
+    private interface HoleHandler {
         void between(long after, long through);
     }
 
-    private long page(ArchiveReader from, long after, long through, Taker to, Lack lack) {
+    private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler lack) {
         for (Gap removed : from.removed()) {
             long last = Math.min(through, removed.to().ms());
             if (last > after) {
@@ -272,16 +273,16 @@ final class SharedLog {
                 : List.of();
         long done = after;
         for (PayloadRead.Payload entry : plain) {
-            give(done, entry.id().ms(), entry.bytes(), to, lack);
+            deliver(done, entry.id().ms(), entry.bytes(), to, lack);
             done = entry.id().ms();
         }
         return done > after
                 ? done
-                : give(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, lack);
+                : deliver(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, lack);
     }
 
-    private static void give(long before, long entry, ByteBuffer bytes, Taker to, Lack lack) {
-        Head head = Head.read(bytes);
+    private static void deliver(long before, long entry, ByteBuffer bytes, EntryHandler to, HoleHandler lack) {
+        EntryHeader head = EntryHeader.read(bytes);
         if (head == null) {
             lack.between(before, entry);
         } else {
@@ -289,7 +290,7 @@ final class SharedLog {
         }
     }
 
-    private static long give(ArchivePage page, long after, long limit, Taker to, Lack lack) {
+    private static long deliver(ArchivePage page, long after, long limit, EntryHandler to, HoleHandler lack) {
         Chunk events = page.events();
         Deque<Gap> gaps = new ArrayDeque<>(page.gaps());
         long done = after;
@@ -304,7 +305,7 @@ final class SharedLog {
             }
             if (i < events.count()) {
                 ByteBuffer entry = ByteBuffer.wrap(events.slab(), events.payloadStart(i), events.payloadLength(i));
-                give(done, next, entry, to, lack);
+                deliver(done, next, entry, to, lack);
                 done = next;
             }
         }
@@ -323,7 +324,7 @@ final class SharedLog {
             int from = next;
             for (PayloadRead.Payload entry : block) {
                 if (next < rising.length && entry.id().ms() == rising[next]) {
-                    byte[] excerpts = Head.skip(entry.bytes()) ? rest(entry.bytes()) : null;
+                    byte[] excerpts = EntryHeader.skip(entry.bytes()) ? rest(entry.bytes()) : null;
                     found.compute(rising[next++], (same, none) -> excerpts);
                 }
             }
@@ -336,7 +337,7 @@ final class SharedLog {
                 readCopy(
                         entry - 1,
                         entry,
-                        notingUse((same, head, excerpts) -> found.put(entry, rest(excerpts))),
+                        recordingUse((same, head, excerpts) -> found.put(entry, rest(excerpts))),
                         (from, last) -> {});
             }
         }
@@ -348,7 +349,7 @@ final class SharedLog {
         ByteBuffer bytes = entries instanceof ArchiveCopy.Source files
                 ? recent.add(files.read(List::of, lease -> PayloadRead.around(lease, at(entry))), entry)
                 : null;
-        return bytes != null && Head.skip(bytes)
+        return bytes != null && EntryHeader.skip(bytes)
                 ? rest(bytes)
                 : excerpts(new long[] {entry}).get(entry);
     }
@@ -358,7 +359,7 @@ final class SharedLog {
      */
     byte @Nullable [] excerptsForReaders(long entry) {
         ByteBuffer bytes = recent.find(entry);
-        return bytes != null && Head.skip(bytes) ? rest(bytes) : excerpts(entry);
+        return bytes != null && EntryHeader.skip(bytes) ? rest(bytes) : excerpts(entry);
     }
 
     private byte @Nullable [] excerptsWithGaps(long entry) {
@@ -367,7 +368,7 @@ final class SharedLog {
             return null;
         }
         ByteBuffer bytes = ByteBuffer.wrap(events.slab(), events.payloadStart(0), events.payloadLength(0));
-        return Head.read(bytes) == null ? null : rest(bytes);
+        return EntryHeader.read(bytes) == null ? null : rest(bytes);
     }
 
     static byte[] rest(ByteBuffer entry) {
@@ -377,8 +378,8 @@ final class SharedLog {
     }
 
     /** Verifies that the files are still those that were written, and returns their {@link #end}. Any thread. */
-    long prove() {
-        return entries.prove().ms();
+    long verify() {
+        return entries.verify().ms();
     }
 
     /** True if an entry may be lost, judging by the last verification. No I/O; any thread. */
@@ -390,8 +391,8 @@ final class SharedLog {
 
     /** Makes the next entry begin a new file. Returns the highest number before that file. */
     long roll() {
-        given = fileEnd(given);
-        return given;
+        assigned = fileEnd(assigned);
+        return assigned;
     }
 
     /** The last number in the file of an entry. Fails if no file can follow. */
@@ -409,17 +410,17 @@ final class SharedLog {
     long take(int count) {
         long indexBytes = indexed() > beforeFileOf(end()) ? index.newestFileBytes() : 0;
         boolean full = entries.newestFileBytes() + indexBytes >= fileBytes
-                && entries.sliceEnd(at(end())).ms() > given;
-        if (full || entries.sliceEnd(at(given + 1)).ms() < given + count) {
-            given = fileEnd(given + 1);
+                && entries.sliceEnd(at(end())).ms() > assigned;
+        if (full || entries.sliceEnd(at(assigned + 1)).ms() < assigned + count) {
+            assigned = fileEnd(assigned + 1);
         }
-        given += count;
-        return given - count + 1;
+        assigned += count;
+        return assigned - count + 1;
     }
 
     /** Writes and fsyncs entries under numbers from {@link #take}. */
     void write(long first, List<byte[]> all) {
-        long end = prove();
+        long end = verify();
         long ordinal = entries.lastOrdinal(0);
         if (end < written) {
             // Files were lost. Record that, because a start without the index must notice it too.
@@ -452,8 +453,8 @@ final class SharedLog {
      * @return false if some of them can't be read
      */
     boolean extendIndex() {
-        long done = index.prove().ms();
-        List<Map.Entry<Long, Head>> heads = new ArrayList<>();
+        long done = index.verify().ms();
+        List<Map.Entry<Long, EntryHeader>> heads = new ArrayList<>();
         while (heads.isEmpty() && done < end()) {
             done = read(done, end(), (entry, head, excerpts) -> heads.add(Map.entry(entry, head)));
         }
@@ -464,11 +465,11 @@ final class SharedLog {
         heads.removeIf(head -> head.getKey() > fileEnd);
         long ordinal = index.lastOrdinal(0);
         ChunkBuilder events = new ChunkBuilder(generation, 0);
-        for (Map.Entry<Long, Head> head : heads) {
+        for (Map.Entry<Long, EntryHeader> head : heads) {
             add(events, head.getKey(), ++ordinal, head.getValue().entry(NO_EXCERPTS));
         }
         force(index, events);
-        return heads.stream().noneMatch(head -> head.getValue().kind() == Head.Kind.DOUBT);
+        return heads.stream().noneMatch(head -> head.getValue().kind() == EntryHeader.Kind.DOUBT);
     }
 
     /** The files that were put aside as damaged. */

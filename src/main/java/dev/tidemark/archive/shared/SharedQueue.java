@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 public final class SharedQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SharedQueue.class);
     /** Name of the file in an adopted stream's folder that has the saved state of its key. */
-    public static final String NOTE_FILE = "key.json";
+    public static final String KEY_STATE_FILE = "key.json";
     /** A stream with a larger recent part becomes direct. */
     static final int BYTES_CEILING = 1 << 20;
     /** With more streams than this, a start doesn't wait for their names to be sorted. */
@@ -275,7 +275,7 @@ public final class SharedQueue {
             return null;
         }
         RowState state = row.state();
-        return state.kind() == Head.Kind.STREAM ? new YoungArchive(this, stream, row, state) : null;
+        return state.kind() == EntryHeader.Kind.STREAM ? new YoungArchive(this, stream, row, state) : null;
     }
 
     /** The archive of a stream with a folder, which may have a row or get one. Cheap. */
@@ -283,8 +283,8 @@ public final class SharedQueue {
         return log == null ? folder : new YoungArchive(this, stream, folder);
     }
 
-    static Head living(@Nullable Head head, StreamId stream) {
-        if (head == null || head.kind() != Head.Kind.STREAM) {
+    static EntryHeader living(@Nullable EntryHeader head, StreamId stream) {
+        if (head == null || head.kind() != EntryHeader.Kind.STREAM) {
             throw deleted(stream);
         }
         return head;

@@ -196,7 +196,7 @@ final class SharedWriter {
         try {
             long leftBytes =
                     log.freeBytes() - round.stream().mapToLong(Change::bytes).sum();
-            List<Head> heads = new ArrayList<>();
+            List<EntryHeader> heads = new ArrayList<>();
             List<Change> bodies = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
             for (Change change : round) {
@@ -219,12 +219,12 @@ final class SharedWriter {
         if (leftBytes >= DiskReserve.GROWTH_BYTES) {
             return change;
         }
-        Function<@Nullable Head, @Nullable Head> checked = before -> {
-            Head next = change.next().apply(before);
+        Function<@Nullable EntryHeader, @Nullable EntryHeader> checked = before -> {
+            EntryHeader next = change.next().apply(before);
             long reserveBytes = isUpkeep ? DiskReserve.COMPACTION_BYTES : reserveBytes(change, before, next);
             if (next != null && leftBytes < reserveBytes) {
                 // A missing folder has no free bytes either, and gets its own error.
-                long unused = log.prove();
+                long unused = log.verify();
                 throw DiskReserve.refusal(reserveBytes, "the shared queue");
             }
             return next;
@@ -232,21 +232,21 @@ final class SharedWriter {
         return change.with(checked);
     }
 
-    private long reserveBytes(Change change, @Nullable Head before, @Nullable Head next) {
-        boolean creates = before == null && next != null && next.kind() == Head.Kind.STREAM;
+    private long reserveBytes(Change change, @Nullable EntryHeader before, @Nullable EntryHeader next) {
+        boolean creates = before == null && next != null && next.kind() == EntryHeader.Kind.STREAM;
         return creates || change.bytes() > 0
                 ? DiskReserve.GROWTH_BYTES
                 : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 
     /** Applies a change to its stream's entry in this round. A round has one entry for each stream. */
-    private void stage(Change change, List<Head> heads, List<Change> bodies, Map<Long, Integer> newest) {
+    private void stage(Change change, List<EntryHeader> heads, List<Change> bodies, Map<Long, Integer> newest) {
         Integer staged = newest.get(change.generation());
         Row row = staged == null ? rows.find(change.name(), change.generation()) : null;
-        Head before = staged != null ? heads.get(staged) : row == null ? null : row.head();
-        Head next;
+        EntryHeader before = staged != null ? heads.get(staged) : row == null ? null : row.head();
+        EntryHeader next;
         try {
-            next = change.next().apply(before == null || before.kind() == Head.Kind.GONE ? null : before);
+            next = change.next().apply(before == null || before.kind() == EntryHeader.Kind.GONE ? null : before);
         } catch (RuntimeException refused) {
             change.done().completeExceptionally(refused);
             return;
@@ -257,13 +257,13 @@ final class SharedWriter {
             bodies.add(change);
         } else if (next != null && staged != null) {
             heads.set(staged, next);
-            if (change.excerpts() != null || next.kind() != Head.Kind.STREAM) {
+            if (change.excerpts() != null || next.kind() != EntryHeader.Kind.STREAM) {
                 bodies.set(staged, change);
             }
         }
     }
 
-    private void write(List<Head> heads, List<Change> bodies) {
+    private void write(List<EntryHeader> heads, List<Change> bodies) {
         long first = log.take(heads.size());
         List<byte[]> entries = new ArrayList<>();
         for (int i = 0; i < heads.size(); i++) {
@@ -271,7 +271,8 @@ final class SharedWriter {
             if (body != null) {
                 Summary summary = Summary.decode(heads.get(i).summary());
                 heads.set(
-                        i, heads.get(i).with(summary.with(bodies.get(i).place().in(first + i, summary.parts()))));
+                        i,
+                        heads.get(i).with(summary.with(bodies.get(i).placement().in(first + i, summary.parts()))));
             }
             entries.add(heads.get(i).entry(body == null ? NO_EXCERPTS : body));
         }

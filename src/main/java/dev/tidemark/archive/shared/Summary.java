@@ -13,7 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The totals of a young stream's archive, and the entries that hold its recent part. Stored as {@link Fields}, where an
+ * The totals of a young stream's archive, and the entries that hold its recent part. Stored as {@link BinaryFields}, where an
  * optional field follows a 0 or 1. The second line belongs to format 8, and is present only if the stream has had a
  * piece or has a base.
  *
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * @param base null if the stream has no folder
- * @param provenThrough events up to here existed, or may have; lies beyond the last event only after a loss
- * @param provenOrdinal the highest ordinal that was archived before a loss; 0 once all are accounted for
+ * @param verifiedThrough events up to here existed, or may have; lies beyond the last event only after a loss
+ * @param verifiedOrdinal the highest ordinal that was archived before a loss; 0 once all are accounted for
  */
-record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough, long provenOrdinal) {
+record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrough, long verifiedOrdinal) {
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
 
     /**
@@ -150,15 +150,15 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     }
 
     Summary with(Parts next) {
-        return new Summary(next, end, base, provenThrough, provenOrdinal);
+        return new Summary(next, end, base, verifiedThrough, verifiedOrdinal);
     }
 
     Summary with(Base next) {
-        return new Summary(parts, end, next, provenThrough, provenOrdinal);
+        return new Summary(parts, end, next, verifiedThrough, verifiedOrdinal);
     }
 
     Summary with(End next) {
-        return new Summary(parts, next, base, provenThrough, provenOrdinal);
+        return new Summary(parts, next, base, verifiedThrough, verifiedOrdinal);
     }
 
     /** True if this archive has events or ordinals beyond the given totals. */
@@ -172,8 +172,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                 left.lastOrdinal(0) == 0 ? parts.withBody(0, 0, parts) : parts,
                 end.with(left),
                 base != null && left.lastOrdinal(0) < base.count().lastOrdinal() ? Base.at(left, base.size()) : base,
-                Position.max(end.last, provenThrough),
-                Math.max(end.count.lastOrdinal(), provenOrdinal));
+                Position.max(end.last, verifiedThrough),
+                Math.max(end.count.lastOrdinal(), verifiedOrdinal));
     }
 
     /**
@@ -181,13 +181,13 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
      * because nothing follows a finish.
      */
     Summary doubted(Position through) {
-        Position proven = Position.max(Position.max(through, end.last.next()), provenThrough);
-        return end.finish != null ? this : new Summary(parts, end, base, proven, provenOrdinal);
+        Position proven = Position.max(Position.max(through, end.last.next()), verifiedThrough);
+        return end.finish != null ? this : new Summary(parts, end, base, proven, verifiedOrdinal);
     }
 
     /** True unless events after the last one may be lost. A folder has no way to record such a suspicion. */
     boolean isCertain() {
-        return provenOrdinal == 0 && !provenThrough.isAfter(end.last);
+        return verifiedOrdinal == 0 && !verifiedThrough.isAfter(end.last);
     }
 
     /**
@@ -200,7 +200,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
         // Keep the end of a loss in the summary, in case the excerpt that records it is damaged later.
-        Position proven = Position.max(provenThrough, lostThrough);
+        Position proven = Position.max(verifiedThrough, lostThrough);
         return new Summary(
                 parts,
                 End.of(
@@ -211,7 +211,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
                         finished == null ? end.finish : finished),
                 base,
                 proven.isAfter(totals.last) ? proven : Position.ZERO,
-                totals.lastOrdinal(0) >= provenOrdinal ? 0 : provenOrdinal);
+                totals.lastOrdinal(0) >= verifiedOrdinal ? 0 : verifiedOrdinal);
     }
 
     /** Describes the stream for callers that don't open its archive. */
@@ -233,7 +233,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     }
 
     byte[] encode() {
-        Fields to = new Fields().number(parts.body).number(parts.bodyBytes).number(end.folds);
+        BinaryFields to =
+                new BinaryFields().number(parts.body).number(parts.bodyBytes).number(end.folds);
         to.number(end.firstCycle + 1L).number(end.lastCycle + 1L);
         to.position(end.first).position(end.last);
         to.number(end.count.lastOrdinal()).number(end.count.events());
@@ -242,7 +243,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
         if (end.finish != null) {
             to.text(end.finish);
         }
-        to.position(provenThrough).number(provenOrdinal);
+        to.position(verifiedThrough).number(verifiedOrdinal);
         if (base != null || parts.covered > 0 || parts.newestPiece > 0) {
             to.number(parts.covered).number(parts.newestPiece).number(parts.pieceBytes);
             to.position(end.producersFrom).position(end.producersThrough);
@@ -256,29 +257,30 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
 
     static Summary decode(byte[] encoded) {
         ByteBuffer from = ByteBuffer.wrap(encoded);
-        long body = Fields.number(from);
-        int bodyBytes = (int) Fields.number(from);
-        int folds = (int) Fields.number(from);
-        int firstCycle = (int) Fields.number(from) - 1;
-        int lastCycle = (int) Fields.number(from) - 1;
-        Position first = Fields.position(from);
-        Position last = Fields.position(from);
-        long lastOrdinal = Fields.number(from);
-        long events = Fields.number(from);
-        long lost = Fields.number(from);
-        long voided = Fields.number(from);
-        boolean hasProducers = Fields.number(from) == 1;
-        String finish = Fields.number(from) == 1 ? Fields.text(from) : null;
-        Position provenThrough = Fields.position(from);
-        long provenOrdinal = Fields.number(from);
+        long body = BinaryFields.number(from);
+        int bodyBytes = (int) BinaryFields.number(from);
+        int folds = (int) BinaryFields.number(from);
+        int firstCycle = (int) BinaryFields.number(from) - 1;
+        int lastCycle = (int) BinaryFields.number(from) - 1;
+        Position first = BinaryFields.position(from);
+        Position last = BinaryFields.position(from);
+        long lastOrdinal = BinaryFields.number(from);
+        long events = BinaryFields.number(from);
+        long lost = BinaryFields.number(from);
+        long voided = BinaryFields.number(from);
+        boolean hasProducers = BinaryFields.number(from) == 1;
+        String finish = BinaryFields.number(from) == 1 ? BinaryFields.text(from) : null;
+        Position provenThrough = BinaryFields.position(from);
+        long provenOrdinal = BinaryFields.number(from);
 
         boolean goesOn = from.hasRemaining();
         Parts parts = goesOn
-                ? new Parts(body, bodyBytes, Fields.number(from), Fields.number(from), (int) Fields.number(from))
+                ? new Parts(body, bodyBytes, BinaryFields.number(from), BinaryFields.number(from), (int)
+                        BinaryFields.number(from))
                 : new Parts(body, bodyBytes, 0, 0, 0);
-        Position producersFrom = goesOn ? Fields.position(from) : hasProducers ? first : Position.ZERO;
-        Position producersThrough = goesOn ? Fields.position(from) : hasProducers ? last : Position.ZERO;
-        Base base = goesOn && Fields.number(from) == 1 ? Base.read(from) : null;
+        Position producersFrom = goesOn ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
+        Position producersThrough = goesOn ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
+        Base base = goesOn && BinaryFields.number(from) == 1 ? Base.read(from) : null;
         StripeCount count =
                 new StripeCount(lastOrdinal, base == null ? 0 : base.count().uncounted(), events, lost, voided);
         return new Summary(
@@ -292,7 +294,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position provenThrough
     /** The bytes of the body in an encoded summary. */
     static long bodyBytesOf(byte[] encoded) {
         ByteBuffer from = ByteBuffer.wrap(encoded);
-        long unusedBody = Fields.number(from);
-        return Fields.number(from);
+        long unusedBody = BinaryFields.number(from);
+        return BinaryFields.number(from);
     }
 }

@@ -110,7 +110,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (state.is(Mark.DIRECT)) {
             return findRow();
         }
-        if (known.encoded != state.encoded() && state.kind() == Head.Kind.STREAM) {
+        if (known.encoded != state.encoded() && state.kind() == EntryHeader.Kind.STREAM) {
             known = see(known.row, known.parts, state);
             seen = known;
         }
@@ -127,7 +127,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (state.is(Mark.DIRECT)) {
             return null;
         }
-        if (state.kind() != Head.Kind.STREAM) {
+        if (state.kind() != EntryHeader.Kind.STREAM) {
             throw SharedQueue.deleted(id);
         }
         Seen fresh = see(row, new ArchiveParts(queue, row, id), state);
@@ -146,7 +146,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     /** Applies {@code direct} to the folder of a direct stream, and otherwise {@code recent} to the row. */
-    private <T> T ask(Function<ArchiveAppender, T> direct, Function<Seen, T> recent) {
+    private <T> T dispatch(Function<ArchiveAppender, T> direct, Function<Seen, T> recent) {
         Seen now = seen();
         return now == null ? direct.apply(folder()) : recent.apply(now);
     }
@@ -183,7 +183,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public Position watermark() {
-        return ask(
+        return dispatch(
                 ArchiveReader::watermark,
                 now -> Position.max(
                         now.summary.last(),
@@ -192,20 +192,20 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public Position readableThrough() {
-        return ask(ArchiveReader::readableThrough, now -> now.summary.last());
+        return dispatch(ArchiveReader::readableThrough, now -> now.summary.last());
     }
 
     @Override
     public Position earliest() {
         Position inFolder = ofFolder(ArchiveReader::earliest, Position.ZERO);
         return inFolder.equals(Position.ZERO)
-                ? ask(ArchiveReader::earliest, now -> now.summary.end().first())
+                ? dispatch(ArchiveReader::earliest, now -> now.summary.end().first())
                 : inFolder;
     }
 
     @Override
     public long events() {
-        return ask(ArchiveReader::events, now -> {
+        return dispatch(ArchiveReader::events, now -> {
             Base base = now.summary.base();
             long moved = base == null ? 0 : base.count().events();
             long all = now.summary.count().events();
@@ -251,7 +251,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public ArchiveCount count() {
-        return ask(ArchiveReader::count, now -> {
+        return dispatch(ArchiveReader::count, now -> {
             StripeCount count = now.summary.count();
             return new ArchiveCount(
                     now.summary.last(),
@@ -261,23 +261,24 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public long provenOrdinal(int stripe) {
-        return ask(folder -> folder.provenOrdinal(stripe), now -> now.summary.provenOrdinal());
+    public long verifiedOrdinal(int stripe) {
+        return dispatch(folder -> folder.verifiedOrdinal(stripe), now -> now.summary.verifiedOrdinal());
     }
 
     @Override
-    public Position provenThrough() {
-        return Position.max(watermark(), ask(ArchiveAppender::provenThrough, now -> now.summary.provenThrough()));
+    public Position verifiedThrough() {
+        return Position.max(
+                watermark(), dispatch(ArchiveAppender::verifiedThrough, now -> now.summary.verifiedThrough()));
     }
 
     @Override
     public boolean hasProducers() {
-        return ask(ArchiveAppender::hasProducers, now -> now.summary.hasProducers());
+        return dispatch(ArchiveAppender::hasProducers, now -> now.summary.hasProducers());
     }
 
     @Override
     public int checkpointSlices() {
-        return ask(ArchiveAppender::checkpointSlices, now -> queue.writesPieces() ? CHECKPOINT_PIECES : 0);
+        return dispatch(ArchiveAppender::checkpointSlices, now -> queue.writesPieces() ? CHECKPOINT_PIECES : 0);
     }
 
     // ---- reads
@@ -303,7 +304,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return ask(
+        return dispatch(
                 folder -> folder.read(after, through, eventsMax, bytesMax, sieve),
                 now -> now.parts.forward(after, through, eventsMax, bytesMax, sieve));
     }
@@ -315,7 +316,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
-        return ask(
+        return dispatch(
                 folder -> folder.readReverse(before, from, eventsMax, bytesMax, sieve),
                 now -> now.parts.reverse(before, from, eventsMax, bytesMax, sieve));
     }
@@ -327,29 +328,29 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
-        return ask(
+        return dispatch(
                 folder -> ((ArchiveCopy.Source) folder).read(nothing, read),
                 now -> now.parts.readAfter(after, nothing, read));
     }
 
     @Override
     public Map<Integer, List<StoredRequest>> producers() {
-        return hasProducers() ? ask(ArchiveAppender::producers, now -> now.parts.producers()) : Map.of();
+        return hasProducers() ? dispatch(ArchiveAppender::producers, now -> now.parts.producers()) : Map.of();
     }
 
     @Override
     public Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
-        return ask(folder -> ((ArchiveCopy.Source) folder).producers(bounds), now -> now.parts.producers(bounds));
+        return dispatch(folder -> ((ArchiveCopy.Source) folder).producers(bounds), now -> now.parts.producers(bounds));
     }
 
     @Override
     public Map<Integer, ArchivedOrdinals> ordinalsAbove(Position after) {
-        return ask(folder -> folder.ordinalsAbove(after), now -> now.parts.ordinalsAbove(after));
+        return dispatch(folder -> folder.ordinalsAbove(after), now -> now.parts.ordinalsAbove(after));
     }
 
     @Override
     public Position entryOf(int stripe, long ordinal, Position after) {
-        return ask(folder -> folder.entryOf(stripe, ordinal, after), now -> now.parts.entryOf(ordinal, after));
+        return dispatch(folder -> folder.entryOf(stripe, ordinal, after), now -> now.parts.entryOf(ordinal, after));
     }
 
     @Override
@@ -364,33 +365,33 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public StreamCheck check() {
-        return ask(ArchiveAppender::check, now -> now.parts.check());
+        return dispatch(ArchiveAppender::check, now -> now.parts.check());
     }
 
     // ---- writes
 
     @Override
-    public Position prove() {
+    public Position verify() {
         Seen now = seen();
         if (now != null && now.summary.parts().newest() > 0) {
             // This waits for a running fsync of the queue.
-            long unused = queue.log().prove();
+            long unused = queue.log().verify();
         }
-        return proveBeforeFold();
+        return verifyBeforeFold();
     }
 
     /** Relies on the queue's last verification, because each write of the queue verifies its files anyway. */
     @Override
-    public Position proveBeforeFold() {
+    public Position verifyBeforeFold() {
         unforced = null;
         writesFolder = false;
         Seen now = seen();
         if (now == null) {
             queue.moves.dropFailedEntries();
-            return folder().prove();
+            return folder().verify();
         }
         if (now.row.is(Mark.FOLDER_DOUBTED)) {
-            var unused = ofFolder(ArchiveAppender::prove, Position.ZERO);
+            var unused = ofFolder(ArchiveAppender::verify, Position.ZERO);
             queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
         if (queue.log().mayLack(now.summary.parts().newest())) {
@@ -402,7 +403,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public Position sliceEnd(Position first) {
-        return ask(folder -> folder.sliceEnd(first), now -> rule(now.row).last(cycleFor(now, first)));
+        return dispatch(folder -> folder.sliceEnd(first), now -> rule(now.row).last(cycleFor(now, first)));
     }
 
     private int cycleFor(Seen now, Position event) {
@@ -522,7 +523,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             return null;
         }
         // After a loss, a body is written instead of a piece, to replace the pieces that are left.
-        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.provenOrdinal() == 0) {
+        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.verifiedOrdinal() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
         if (now.summary.parts().newest() > 0) {
@@ -603,8 +604,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public boolean mend(List<Slice> events) {
-        return ofFolder(folder -> folder.mend(events), false);
+    public boolean repairHoles(List<Slice> events) {
+        return ofFolder(folder -> folder.repairHoles(events), false);
     }
 
     @Override

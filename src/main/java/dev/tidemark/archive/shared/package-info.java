@@ -16,7 +16,7 @@
  * A <b>move</b> copies these events to the folder, and then raises the <b>base</b>, where the recent part begins. A
  * <b>direct</b> stream folds into its folder, and needs no row.
  *
- * <p><b>Reading order.</b> {@code Head} and {@code Summary} are the stored form. {@code SharedWriter} writes entries to
+ * <p><b>Reading order.</b> {@code EntryHeader} and {@code Summary} are the stored form. {@code SharedWriter} writes entries to
  * the {@code SharedLog}, and applies them to {@code Rows}. {@code YoungArchive} and {@code ArchiveParts} fold and read.
  * Then come {@code Moves}, {@code Compaction}, and the reconciliation of folders and rows at a start.
  *

@@ -31,7 +31,7 @@ public final class ArchiveSearch {
      * If the event isn't the last of its block, the read starts with the block.
      */
     public ExcerptAddress startAfter(Position after) {
-        ExcerptAddress hint = lease.marks().behind(after);
+        ExcerptAddress hint = lease.marks().addressAfter(after);
         if (hint != null) {
             return hint;
         }

@@ -5,7 +5,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -82,7 +82,7 @@ public final class CleanClose {
 
     /** Reads totals from a file in the form of the marker; null if there are none that can be trusted. */
     static @Nullable ArchiveTotals totals(Path file) {
-        Points.pass();
+        YieldPoints.pass();
         try {
             String[] lines = Files.readString(file).split("\n", -1);
             if (lines.length != 3 || !lines[1].equals(crc(lines[0]))) {

@@ -59,16 +59,16 @@ final class FileRewrite {
     }
 
     /**
-     * Rewrites the file that ends at {@code to} with the output of a {@link FileMending}. Returns false if the file
+     * Rewrites the file that ends at {@code to} with the output of a {@link FileRepair}. Returns false if the file
      * stays unchanged.
      */
-    boolean mend(FileMending mending, ArchiveTotals to) throws IOException {
+    boolean rewriteRepaired(FileRepair mending, ArchiveTotals to) throws IOException {
         return rewrite(to, mending::run, () -> false);
     }
 
     private interface Content {
         /** Writes the new file's excerpts. Returns false if the new file must be discarded. */
-        boolean writeTo(FileMending.Copy copy) throws IOException;
+        boolean writeTo(FileRepair.Copy copy) throws IOException;
     }
 
     /**
@@ -118,7 +118,7 @@ final class FileRewrite {
     }
 
     /** Copies the readable excerpts, and marks the holes between them. True if there was one. */
-    private boolean copy(ExcerptReader from, ArchiveTotals end, FileMending.Copy to) throws IOException {
+    private boolean copy(ExcerptReader from, ArchiveTotals end, FileRepair.Copy to) throws IOException {
         ExcerptCodec codec = new ExcerptCodec();
         ArchiveTotals totals = new ArchiveTotals();
         totals.cycle = end.cycle;
@@ -145,7 +145,7 @@ final class FileRewrite {
         return read < end.count;
     }
 
-    static final class NewFile implements FileMending.Copy {
+    static final class NewFile implements FileRepair.Copy {
         final OpenQueue queue;
         final ArchiveTotals copied = new ArchiveTotals();
         private long reserved;
@@ -164,7 +164,7 @@ final class FileRewrite {
                 queue.space(copied.cycle).reserve(copied.end, step, SliceWriter.indexPages(copied.count, step / 8));
             }
             copied.wrote(queue.write(copied.cycle, excerpt, length));
-            queue.checkPlace(copied);
+            queue.checkAddress(copied);
         }
     }
 

@@ -237,7 +237,7 @@ public final class FolderSweep {
     public Next swap() throws IOException {
         FileRewrite.NewFile to = Objects.requireNonNull(copy);
         owner.alone(() -> {
-            if (!owner.prove().equals(owner.watermark()) || files.rewrites() != rewrites) {
+            if (!owner.verify().equals(owner.watermark()) || files.rewrites() != rewrites) {
                 throw new IOException("the files of the archive have changed during the sweep");
             }
             if (files.has(cycle)) {

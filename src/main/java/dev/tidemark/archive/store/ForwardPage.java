@@ -74,7 +74,7 @@ public final class ForwardPage {
         return seen;
     }
 
-    boolean isBehindHole() {
+    boolean isAfterHole() {
         return hole;
     }
 

@@ -19,8 +19,8 @@ final class ForwardRead {
     // The address of the next excerpt, and the address after the page's last event.
     private int file;
     private long index;
-    private int fileBehind;
-    private long indexBehind;
+    private int resumeFile;
+    private long resumeIndex;
 
     /**
      * @param page receives the events above {@code after}
@@ -42,9 +42,9 @@ final class ForwardRead {
                 case EXCERPT -> {
                     index++;
                     if (page.take(reader.excerpt(), file == 0 && index == 1)) {
-                        fileBehind = file;
+                        resumeFile = file;
                         // The next page may have to go on inside a block.
-                        indexBehind = reader.excerpt().compareKey(page.seen()) > 0 ? index - 1 : index;
+                        resumeIndex = reader.excerpt().compareKey(page.seen()) > 0 ? index - 1 : index;
                     }
                 }
                 case DAMAGED -> {
@@ -57,7 +57,7 @@ final class ForwardRead {
         }
         ArchivePage read = page.end(lease.view().readableThrough());
         if (read.events().count() > 0) {
-            lease.marks().readThrough(read.events().last(), new ExcerptAddress(lease.cycle(fileBehind), indexBehind));
+            lease.marks().readThrough(read.events().last(), new ExcerptAddress(lease.cycle(resumeFile), resumeIndex));
         }
         return read;
     }
@@ -66,7 +66,7 @@ final class ForwardRead {
     private void leave() {
         boolean newest = lease.isNewest(file);
         Position nextHead = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
-        if (nextHead == null || nextHead.isAfter(page.seen()) || page.isBehindHole()) {
+        if (nextHead == null || nextHead.isAfter(page.seen()) || page.isAfterHole()) {
             long count = lease.count(file);
             if (index < count) {
                 lease.damaged(file, "excerpts from " + index + " on can't be read");

@@ -16,7 +16,7 @@ final class Holes {
      * Records a range, unless it touches a known one. If there are too many, the oldest is dropped, because the live
      * log can only supply the newest events.
      */
-    synchronized void met(Gap damaged) {
+    synchronized void add(Gap damaged) {
         if (holes.stream()
                 .anyMatch(known ->
                         !known.to().isBefore(damaged.from()) && !known.from().isAfter(damaged.to()))) {

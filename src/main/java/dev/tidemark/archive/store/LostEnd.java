@@ -26,7 +26,7 @@ record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Posi
     }
 
     /** Returns the state for an archive that has reached the lost end again. The lost ordinals stay in use. */
-    LostEnd mended() {
+    LostEnd repaired() {
         return new LostEnd(null, ordinals, noted);
     }
 

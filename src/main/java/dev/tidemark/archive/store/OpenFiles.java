@@ -6,11 +6,11 @@ import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.FileChannelReader;
 import dev.tidemark.archive.queue.OpenQueue;
-import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,13 +111,13 @@ public final class OpenFiles {
 
     /** Takes a lease of the files, and opens them if they aren't open. */
     FileLease lease() {
-        Points.pass();
+        YieldPoints.pass();
         FileLease lease;
         synchronized (opening) {
             throwIfGone();
             OpenQueue current = queue;
             if (current == null) {
-                owner.proveFolder();
+                owner.verifyFolder();
                 if (archive.longFiles().mayExist()) {
                     folder.repairHeaders(cycles);
                 }
@@ -138,9 +138,9 @@ public final class OpenFiles {
         while (true) {
             try (FileLease lease = lease()) {
                 try {
-                    Points.pass();
+                    YieldPoints.pass();
                     T found = read.apply(lease);
-                    Points.pass();
+                    YieldPoints.pass();
                     if (lease.hasOldest()) {
                         return found;
                     }
@@ -154,13 +154,13 @@ public final class OpenFiles {
     }
 
     /**
-     * Runs a read with a {@link PlainReader}, which avoids the cost of opening the queue library. Returns null if the
+     * Runs a read with a {@link FileChannelReader}, which avoids the cost of opening the queue library. Returns null if the
      * caller must use {@link #read} instead: the queue is open anyway, the files look unusual, or they changed during
      * the read.
      */
     @SuppressWarnings("ReferenceEquality") // each change makes a new array
     <T> @Nullable T readPlainly(Function<ReaderLease, T> read) {
-        Points.pass();
+        YieldPoints.pass();
         int[] before;
         ArchiveView view;
         synchronized (opening) {
@@ -171,15 +171,15 @@ public final class OpenFiles {
             }
             before = cycles;
         }
-        try (PlainLease lease = new PlainLease(
-                new PlainReader(folder, view.end(), archive.excerptBytesMax()), before, view, isAdopted())) {
-            Points.pass();
+        try (FileChannelLease lease = new FileChannelLease(
+                new FileChannelReader(folder, view.end(), archive.excerptBytesMax()), before, view, isAdopted())) {
+            YieldPoints.pass();
             T found = read.apply(lease);
-            Points.pass();
+            YieldPoints.pass();
             synchronized (opening) {
                 return queue == null && cycles == before ? found : null;
             }
-        } catch (PlainReader.Unclear unclear) {
+        } catch (FileChannelReader.Unclear unclear) {
             return null;
         }
     }
@@ -198,7 +198,7 @@ public final class OpenFiles {
                 retire();
             }
         }
-        archive.troubles().pruned(owner.id(), name(below));
+        archive.faults().pruned(owner.id(), name(below));
     }
 
     /** Closes the files unless somebody uses them; false if somebody does. */
@@ -273,15 +273,15 @@ public final class OpenFiles {
      * Reports that a reader or a check couldn't read a part of a file. The report is dropped if the stream is deleted.
      */
     public void damaged(String file, String what) {
-        archive.troubles().add(owner.id(), file, what);
+        archive.faults().add(owner.id(), file, what);
         if (isDeleted()) {
-            archive.troubles().forget(owner.id());
+            archive.faults().forget(owner.id());
         }
     }
 
     /** Reports the result of a complete check: the names of the damaged files. */
     public void checked(Set<String> damaged) {
-        archive.troubles().checked(owner.id(), damaged);
+        archive.faults().checked(owner.id(), damaged);
     }
 
     /** Refuses leases from now on. */

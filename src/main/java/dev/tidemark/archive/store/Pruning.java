@@ -50,19 +50,19 @@ public final class Pruning {
     }
 
     /** Reads the marker: the totals of everything that was pruned. Empty totals if nothing was. */
-    public static ArchiveTotals noted(Path folder) {
+    public static ArchiveTotals readMarker(Path folder) {
         ArchiveTotals noted = CleanClose.totals(folder.resolve(FILE));
         return noted == null ? new ArchiveTotals() : noted;
     }
 
     /** Writes and fsyncs the marker, which says that everything up to these totals is pruned. */
-    public static void note(Path folder, ArchiveTotals before) throws IOException {
+    public static void writeMarker(Path folder, ArchiveTotals before) throws IOException {
         CleanClose.write(folder.resolve(FILE), before, true);
     }
 
     /** The end of an archive that has no files left. Only the totals of the pruned files are known. */
     static ArchiveTotals withoutFiles(Path folder) {
-        ArchiveTotals end = noted(folder);
+        ArchiveTotals end = readMarker(folder);
         end.cycle = RollFiles.NONE;
         end.count = 0;
         return end;
@@ -218,7 +218,7 @@ public final class Pruning {
      */
     void run(Path folder, OpenFiles files, Disk disk, ObjIntConsumer<MissingFiles> publish) throws IOException {
         if (cut != null) {
-            note(folder, cut);
+            writeMarker(folder, cut);
             publish.accept(missing, left);
             files.remove(cut.cycle);
             disk.forceDirectory(folder);

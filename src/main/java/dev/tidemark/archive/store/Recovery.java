@@ -9,8 +9,8 @@ import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
+import dev.tidemark.archive.queue.FileChannelReader;
 import dev.tidemark.archive.queue.OpenQueue;
-import dev.tidemark.archive.queue.PlainReader;
 import dev.tidemark.archive.queue.RollFileReader;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
@@ -110,11 +110,11 @@ public final class Recovery {
         if (marker.cycle != cycle || marker.count < 2) {
             return null;
         }
-        try (PlainReader reader = new PlainReader(folder, marker, blockBytes / 4)) {
+        try (FileChannelReader reader = new FileChannelReader(folder, marker, blockBytes / 4)) {
             ArchiveTotals end = marker.copy();
-            end.end = reader.provenEnd();
+            end.end = reader.verifiedEnd();
             return end;
-        } catch (PlainReader.Unclear unclear) {
+        } catch (FileChannelReader.Unclear unclear) {
             return null;
         }
     }
@@ -125,8 +125,8 @@ public final class Recovery {
      */
     private @Nullable ArchiveTotals whole(int cycle) {
         try {
-            return PlainReader.wholeFile(folder, cycle, through, blockBytes / 4);
-        } catch (PlainReader.Unclear unclear) {
+            return FileChannelReader.wholeFile(folder, cycle, through, blockBytes / 4);
+        } catch (FileChannelReader.Unclear unclear) {
             return null;
         }
     }
@@ -185,7 +185,7 @@ public final class Recovery {
     private static boolean headerIsAhead(Path file, RollFileReader reader, ArchiveTotals end) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             RollFileHeader header = new RollFileHeader(channel);
-            boolean placeIsAhead = header.lastPlace() >= end.end && !header.isPage(header.lastPlace());
+            boolean placeIsAhead = header.lastOffset() >= end.end && !header.isPage(header.lastOffset());
             // The end of a damaged excerpt isn't known.
             return end.count > 0
                     && (placeIsAhead || header.lastKnown() >= end.count)

@@ -106,7 +106,7 @@ final class SliceWriter {
             OpenQueue into = lease.queue();
             pieces.forEach(piece -> write(piece, into));
             into.codec().trim();
-            into.checkPlace(appended);
+            into.checkAddress(appended);
         }
     }
 
@@ -265,7 +265,7 @@ final class SliceWriter {
         }
         boolean rolls = cycle != appended.cycle;
         if (rolls) {
-            archive.troubles().rolled(files.stream());
+            archive.faults().rolled(files.stream());
         } else {
             checkIndex(cycle, appended.count + excerpts + 1);
         }
@@ -306,15 +306,15 @@ final class SliceWriter {
      * causes a rewrite of the whole file.
      */
     private void checkIndex(int cycle, long excerpts) throws IOException {
-        if (excerpts < RollFileHeader.PLACES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
+        if (excerpts < RollFileHeader.INDEX_ENTRIES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
             return;
         }
-        long excerptsMax = RollFileHeader.PLACES_MAX * FileRewrite.spacingOf(folder.file(cycle));
+        long excerptsMax = RollFileHeader.INDEX_ENTRIES_MAX * FileRewrite.spacingOf(folder.file(cycle));
         if (excerpts >= excerptsMax / 2) {
             String warning = "the file " + files.name(cycle) + " of "
                     + files.stream().name() + " has " + appended.count + " blocks or single events, and folds stop at "
                     + excerptsMax + "; write to a new stream with roll: hourly";
-            archive.troubles().fillsUp(files.stream(), warning);
+            archive.faults().fillsUp(files.stream(), warning);
             if (excerpts > excerptsMax) {
                 throw refused(warning);
             }
@@ -336,7 +336,7 @@ final class SliceWriter {
     private void write(OpenQueue into) {
         appended.wrote(
                 into.write(appended.cycle, into.codec().bytes(), into.codec().length()));
-        into.checkPlace(appended);
+        into.checkAddress(appended);
     }
 
     /**

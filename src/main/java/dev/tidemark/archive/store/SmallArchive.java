@@ -110,22 +110,22 @@ public final class SmallArchive {
     }
 
     /** Starts building an archive that continues after the given totals. */
-    public static Longer after(Generation generation, ArchiveTotals before) {
-        return new Longer(generation, before);
+    public static Appender after(Generation generation, ArchiveTotals before) {
+        return new Appender(generation, before);
     }
 
     /**
      * Builds a {@link SmallArchive} by appending excerpts. Writes a waypoint first, and wherever a folder would begin a
      * new file. One thread.
      */
-    public static final class Longer {
+    public static final class Appender {
         private final Generation generation;
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
         private final IntStream.Builder ends = IntStream.builder();
         private final ExcerptCodec codec = new ExcerptCodec();
         private final ArchiveTotals totals;
 
-        private Longer(Generation generation, ArchiveTotals before) {
+        private Appender(Generation generation, ArchiveTotals before) {
             this.generation = generation;
             totals = before.copy();
             totals.count = 0;

@@ -23,7 +23,7 @@ public final class Splice {
     private static final int SMALL_BYTES = 16 << 10;
 
     private final Generation generation;
-    private final SmallArchive.Longer archive;
+    private final SmallArchive.Appender archive;
     private final Position start;
     private final Excerpt excerpt = new Excerpt();
     private boolean repeatsLosses;

@@ -12,8 +12,8 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.check.HeadBudget;
-import dev.tidemark.archive.check.ProvenEnd;
 import dev.tidemark.archive.check.QuickCheck;
+import dev.tidemark.archive.check.VerifiedEnd;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.data.KnownDirectory;
@@ -32,7 +32,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * EndMark}). Only then are the events published: a new {@link ArchiveView}, with the new W, replaces the old one.
  *
  * <p><b>The end is verified, never assumed.</b> At the first use, {@link Recovery} finds the end by reading forward,
- * and cuts off anything that can't be trusted. Before each fold and each trim, {@link #prove} checks that the folder
+ * and cuts off anything that can't be trusted. Before each fold and each trim, {@link #verify} checks that the folder
  * still belongs to this stream ({@link KnownDirectory}), and that the files still have the same end. If the end
  * differs, recovery runs again. W doesn't go back then, but {@link #readableThrough} does, and the fold writes the
  * missing events again.
@@ -105,7 +105,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
      */
     private EndMark markOfWatermark = EndMark.NONE;
     /** True after a failed write, until the repair: nothing after the published end is trusted. */
-    private boolean inDoubt;
+    private boolean needsRepair;
     /**
      * True if a sweep has replaced a file and the directory isn't fsynced yet, so a power loss could bring the old file
      * back.
@@ -240,7 +240,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
      *
      * @throws ArchiveException if the folder is missing or belongs to another stream
      */
-    public void proveFolder() {
+    public void verifyFolder() {
         files.throwIfGone();
         if (!directory.isKnown()) {
             archive.throwIfAbsent(id);
@@ -249,11 +249,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
-    public Position prove() {
+    public Position verify() {
         writing.lock();
         try {
-            proveFolder();
-            if (!opened || !endsAsItDid() || (inDoubt && !repair())) {
+            verifyFolder();
+            if (!opened || !hasPublishedEnd() || (needsRepair && !repair())) {
                 recover();
             }
             return readableThrough();
@@ -264,7 +264,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     /** Finds and publishes the end that the files really have, at the first use and after files were lost. */
     private void recover() {
-        proveFolder();
+        verifyFolder();
         ArchiveTotals marker = CleanClose.read(folder.path());
         ArchiveTotals known = opened ? view.end() : marker;
         ArchiveTotals found = recovery().run(marker);
@@ -305,13 +305,13 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             publish(end, MissingFiles.all(end), EndMark.NONE);
         } else {
             record Ends(MissingFiles missing, EndMark mark) {}
-            Function<ReaderLease, Ends> find = lease ->
-                    new Ends(MissingFiles.find(lease, folder.rule(), 0, Pruning.noted(path())), EndMark.of(lease, end));
+            Function<ReaderLease, Ends> find = lease -> new Ends(
+                    MissingFiles.find(lease, folder.rule(), 0, Pruning.readMarker(path())), EndMark.of(lease, end));
             Ends ends = Objects.requireNonNullElseGet(files.readPlainly(find), () -> files.read(find));
             publish(end, ends.missing, ends.mark);
         }
         writer.startAt(end);
-        inDoubt = false;
+        needsRepair = false;
     }
 
     private void publish(ArchiveTotals end, MissingFiles missing, EndMark newMark) {
@@ -330,17 +330,17 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         lostEnd = lostEnd.and(known);
         String what = "lacks what it held: W was " + folder.idText(known.last) + ", what is left ends at "
                 + folder.idText(found.last);
-        archive.troubles().add(id, files.name(known.cycle), what);
+        archive.faults().add(id, files.name(known.cycle), what);
     }
 
     @Override
-    public long provenOrdinal(int ofStripe) {
+    public long verifiedOrdinal(int ofStripe) {
         open();
         return lostEnd.ordinals().getOrDefault(ofStripe, 0L);
     }
 
     @Override
-    public Position provenThrough() {
+    public Position verifiedThrough() {
         open();
         return Position.max(lostEnd.last(), watermark());
     }
@@ -349,7 +349,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
      * True if the files still have the published end, or if the archive isn't open yet. False if that end is gone, and
      * also if lost files have come back.
      */
-    public boolean endsAsItDid() {
+    public boolean hasPublishedEnd() {
         writing.lock();
         try {
             try {
@@ -366,7 +366,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     @Override
     public StreamRecord record() throws IOException {
-        Points.pass();
+        YieldPoints.pass();
         StreamRecord record = StreamRecords.read(path());
         if (record == null) {
             throw new IOException(path() + " has no " + StreamRecords.FILE);
@@ -429,7 +429,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                         id.generation(), stripe, after, Position.min(through, readableThrough())),
                 lease -> read.apply(new ArchiveRead(lease, id.generation(), stripe)));
         boolean damaged = page.gaps().stream().anyMatch(gap -> gap.reason() == Gap.Reason.DAMAGED);
-        if (damaged && !endsAsItDid()) {
+        if (damaged && !hasPublishedEnd()) {
             throw new ArchiveException(
                     ArchiveException.Kind.IO,
                     "files of the archive in " + folder + " aren't there: it can't be read now");
@@ -437,7 +437,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         if (damaged) {
             page.gaps().stream()
                     .filter(gap -> gap.reason() == Gap.Reason.DAMAGED)
-                    .forEach(holes::met);
+                    .forEach(holes::add);
         }
         return page;
     }
@@ -519,7 +519,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             open();
             Position before = readableThrough();
-            if (inDoubt && !prove().equals(before)) {
+            if (needsRepair && !verify().equals(before)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED,
                         "files of the archive in " + folder + " were lost: it ends at "
@@ -537,7 +537,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             change.run();
         } catch (Throwable t) {
-            inDoubt = true;
+            needsRepair = true;
             throw Disk.failed("the archive of " + id + " can't be written", t);
         }
     }
@@ -548,7 +548,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             open();
             write(() -> {
-                if (inDoubt) {
+                if (needsRepair) {
                     throw new ArchiveException(
                             ArchiveException.Kind.IO,
                             "the last append to the archive of " + id + " failed: nothing can be forced");
@@ -594,9 +594,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
         ArchiveTotals lost = lostEnd.totals();
         if (lost != null && !end.last.isBefore(lost.last)) {
-            archive.troubles()
-                    .mended(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
-            lostEnd = lostEnd.mended();
+            archive.faults()
+                    .repaired(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
+            lostEnd = lostEnd.repaired();
         }
     }
 
@@ -623,7 +623,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             if (next != null) {
                 return next;
             }
-            Position end = prove();
+            Position end = verify();
             Pruning pruning =
                     files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
             if (hasProducers() && !view.end().producers.from().isAfter(pruning.through())) {
@@ -661,27 +661,27 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
-    public boolean mend(List<Slice> events) {
+    public boolean repairHoles(List<Slice> events) {
         writing.lock();
         try {
-            Position unused = prove();
+            Position unused = verify();
             ArchiveTotals end = view.end().copy();
             boolean mended;
             try (ReaderLease lease = files.lease()) {
-                FileMending mending =
-                        new FileMending(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
+                FileRepair mending =
+                        new FileRepair(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
                 mended = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
-                        .mend(mending, end);
+                        .rewriteRepaired(mending, end);
             } catch (IOException e) {
                 // The file may already be replaced. The next verification of the end finds that out.
                 files.retire();
-                inDoubt = true;
+                needsRepair = true;
                 throw Disk.failed("the archive of " + id + " can't be mended", e);
             }
             if (mended) {
                 takeUp(end);
                 holes.forget();
-                archive.troubles().mended(id, files.name(end.cycle), 0);
+                archive.faults().repaired(id, files.name(end.cycle), 0);
             }
             return mended;
         } finally {
@@ -694,7 +694,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writing.lock();
         try {
             ArchiveTotals known = view.end();
-            inDoubt = true;
+            needsRepair = true;
             ArchiveTotals found = new Recovery(
                             folder, archive.blockBytes(), archive.disk(), files.reserveBytes(), event, event)
                     .run(null);
@@ -716,7 +716,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     void alone(Change step) throws IOException {
         writing.lock();
         try {
-            proveFolder();
+            verifyFolder();
             forceSwap();
             step.run();
         } finally {
@@ -753,18 +753,18 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     // ---- checks and the end of use
 
     /**
-     * Checks quickly for missing files with {@link QuickCheck#look}, and reports them to {@link Archive#troubles}. The
+     * Checks quickly for missing files with {@link QuickCheck#checkFolder}, and reports them to {@link Archive#faults}. The
      * shared queue is exempt from the budget for these checks, because many streams depend on its few files.
      */
-    public QuickCheck.Look look(QuickCheck.Look before) {
+    public QuickCheck.Result quickCheck(QuickCheck.Result before) {
         return files.isDeleted()
                 ? before
                 : new QuickCheck(folder, id.name().isShared() ? HeadBudget.unlimited() : archive.heads())
-                        .look(
+                        .checkFolder(
                                 before,
                                 archive.disk().changedMs(path()),
                                 () -> opened ? view : null,
-                                archive.troubles(),
+                                archive.faults(),
                                 id);
     }
 
@@ -772,7 +772,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     public ArchiveCheck check() {
         open();
         files.throwIfGone();
-        return new ArchiveCheck(folder, archive.excerptBytesMax(), ProvenEnd.of(lostEnd.or(view.end())), files);
+        return new ArchiveCheck(folder, archive.excerptBytesMax(), VerifiedEnd.of(lostEnd.or(view.end())), files);
     }
 
     @Override
@@ -783,7 +783,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     @Override
     public @Nullable ArchiveTotals beforeLostFiles() {
         boolean areLost = removed().stream().anyMatch(gap -> gap.reason() == Gap.Reason.DAMAGED);
-        return areLost && !id.name().isShared() ? Pruning.noted(path()) : null;
+        return areLost && !id.name().isShared() ? Pruning.readMarker(path()) : null;
     }
 
     /** True if the archive was read or written since the last call. */
@@ -802,7 +802,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     public void close() {
         writing.lock();
         try {
-            if (opened && !view.isEmpty() && !inDoubt && Files.isDirectory(folder.path())) {
+            if (opened && !view.isEmpty() && !needsRepair && Files.isDirectory(folder.path())) {
                 // If files were lost, the marker keeps the old end, so that the next start notices the loss too.
                 CleanClose.write(folder.path(), lostEnd.or(view.end()));
             }

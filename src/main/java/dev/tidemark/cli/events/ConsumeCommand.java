@@ -27,7 +27,7 @@ import picocli.CommandLine.Spec;
         })
 public final class ConsumeCommand extends StreamCommand {
     /** Time for which the last acknowledgements are tried when the process is stopped, and for the response to one try. */
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -110,7 +110,7 @@ public final class ConsumeCommand extends StreamCommand {
     @Override
     public void run() {
         // A stray word must not run as a program.
-        if (!command.isEmpty() && spec != null && !isCommandBehindDashes(spec)) {
+        if (!command.isEmpty() && spec != null && !isCommandAfterDashes(spec)) {
             throw CommandFailure.usage("put -- before the command: tidemark consume STREAM GROUP -- COMMAND");
         }
         if (command.isEmpty() && (lineEnd || shield || timeout != null)) {
@@ -118,8 +118,8 @@ public final class ConsumeCommand extends StreamCommand {
         }
         new ConsumeRun(
                         server.builder()
-                                .deadline(PATIENCE)
-                                .answerWithin(PATIENCE)
+                                .deadline(CALL_TIMEOUT)
+                                .answerWithin(CALL_TIMEOUT)
                                 .build(),
                         terminal,
                         new EventPrinter(terminal, output),
@@ -142,7 +142,7 @@ public final class ConsumeCommand extends StreamCommand {
         }
     }
 
-    private boolean isCommandBehindDashes(CommandSpec parsed) {
+    private boolean isCommandAfterDashes(CommandSpec parsed) {
         List<String> words = parsed.root().commandLine().getParseResult().originalArgs();
         int dashes = words.indexOf("--");
         return dashes >= 0 && words.size() - dashes > command.size();

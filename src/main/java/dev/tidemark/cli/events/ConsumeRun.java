@@ -37,8 +37,8 @@ final class ConsumeRun implements Handler {
     private final @Nullable JobCommand command;
     private final @Nullable Postponement postponement;
 
-    private boolean everAnswered;
-    private boolean lossNoted;
+    private boolean everResponded;
+    private boolean outageReported;
 
     /** @param command null to print the events */
     ConsumeRun(
@@ -128,18 +128,18 @@ final class ConsumeRun implements Handler {
 
     @Override
     public synchronized void connected() {
-        everAnswered = true;
-        lossNoted = false;
+        everResponded = true;
+        outageReported = false;
     }
 
     @Override
     public synchronized void disconnected(TidemarkException why, Duration retryIn) {
-        everAnswered |= why.type().startsWith(TIDEMARKS);
-        if (!everAnswered) {
+        everResponded |= why.type().startsWith(TIDEMARKS);
+        if (!everResponded) {
             throw CommandFailure.of(why, server.toString(), line -> line);
         }
-        if (!lossNoted) {
-            lossNoted = true;
+        if (!outageReported) {
+            outageReported = true;
             terminal.note(CollectionHint.after(
                     why.detail() + (why.status() == 404 ? " yet; waiting for it" : "; trying again")));
         }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class FollowRun implements Subscriber {
     private static final String TIDEMARKS = "urn:tidemark:problem:";
-    static final long LOOK_EVERY_MS = 500;
+    static final long POLL_MS = 500;
 
     /** Receives the failure that ends the subscription, on the subscription's thread. */
     Consumer<TidemarkException> onFailure = why -> {};
@@ -34,7 +34,7 @@ final class FollowRun implements Subscriber {
     private final EventPrinter printer;
     private final WaitLimit waitLimit;
     private boolean everConnected;
-    private boolean lossNoted;
+    private boolean outageReported;
 
     FollowRun(TidemarkClient server, Terminal terminal, EventPrinter printer, WaitLimit waitLimit) {
         this.waitLimit = waitLimit;
@@ -80,14 +80,14 @@ final class FollowRun implements Subscriber {
 
     /** Searches until all parts of the stream are reachable. Returns null if the stream doesn't exist. */
     private @Nullable Matches find(NewestMatches search) {
-        for (; ; Terminal.pause(LOOK_EVERY_MS)) {
+        for (; ; Terminal.pause(POLL_MS)) {
             try {
                 Matches matches = search.find(server, () -> everConnected = true);
                 Tail found = matches.tail();
                 if (found.complete() || found.next() != null || !found.gaps().isEmpty()) {
                     return matches;
                 }
-                noteLoss("the server can't search all events now");
+                reportOutage("the server can't search all events now");
             } catch (TidemarkException e) {
                 if (e.status() == 404 && !everConnected) {
                     return null;
@@ -95,7 +95,7 @@ final class FollowRun implements Subscriber {
                 if (!e.retryable() || (!everConnected && !e.type().startsWith(TIDEMARKS))) {
                     throw CommandFailure.of(e, server.toString(), line -> line);
                 }
-                noteLoss(e.status() > 0 ? CommandFailure.refusal(e, line -> line) : e.detail());
+                reportOutage(e.status() > 0 ? CommandFailure.refusal(e, line -> line) : e.detail());
             }
         }
     }
@@ -132,7 +132,7 @@ final class FollowRun implements Subscriber {
             if (CommandFailure.isAboutFilter(end)) {
                 return CommandFailure.wrongFilter(end);
             }
-            return CommandFailure.refused(end.status() > 0 ? said(end) : end.detail());
+            return CommandFailure.refused(end.status() > 0 ? describeRefusal(end) : end.detail());
         }
         return new IllegalStateException("a subscription ended without saying why", why);
     }
@@ -142,7 +142,7 @@ final class FollowRun implements Subscriber {
     @Override
     public void connected() {
         everConnected = true;
-        lossNoted = false;
+        outageReported = false;
     }
 
     @Override
@@ -174,13 +174,13 @@ final class FollowRun implements Subscriber {
         }
         // Don't report the renewal of a token. If the new one is refused too, the run ends and says so.
         if (why.status() != 401) {
-            noteLoss(why.status() > 0 ? said(why) : why.detail());
+            reportOutage(why.status() > 0 ? describeRefusal(why) : why.detail());
         }
     }
 
-    private void noteLoss(String reason) {
-        if (!lossNoted) {
-            lossNoted = true;
+    private void reportOutage(String reason) {
+        if (!outageReported) {
+            outageReported = true;
             printer.note(reason + "; trying again");
         }
     }
@@ -194,7 +194,7 @@ final class FollowRun implements Subscriber {
 
     private CommandFailure notThere(TidemarkException why) {
         if (why.status() > 0) {
-            return CommandFailure.refused(said(why));
+            return CommandFailure.refused(describeRefusal(why));
         }
         return why.type().equals(TidemarkException.NOT_CONNECTED)
                 ? CommandFailure.of(why, server.toString(), line -> line)
@@ -202,7 +202,7 @@ final class FollowRun implements Subscriber {
     }
 
     /** Describes a refusal by the server in one line. */
-    private static String said(TidemarkException why) {
+    private static String describeRefusal(TidemarkException why) {
         return why.field("title") == null
                 ? "the server refused the subscription with HTTP status " + why.status()
                 : "the server ended the subscription: " + CommandFailure.refusal(why, line -> line);

@@ -1,5 +1,7 @@
 package dev.tidemark.cli.events;
 
+import dev.tidemark.cli.append.AppendRun;
+import dev.tidemark.cli.append.InputBuffer;
 import dev.tidemark.cli.terminal.Terminal;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Ends an append when the process is stopped, for example by Ctrl-C. In a pipe, the upstream program is usually stopped too, and its last lines are still on
  * their way. So the run continues for a moment, and then reports what is stored.
  */
-final class StopSignal {
+public final class StopSignal {
     /** Time for the input to end by itself. */
     private static final long END_MS = 500;
     /** Time to send the buffered input. */
@@ -20,7 +22,7 @@ final class StopSignal {
 
     /** Work that the signal may interrupt. */
     @FunctionalInterface
-    interface Sending {
+    public interface Sending {
         void run() throws IOException;
     }
 
@@ -28,22 +30,22 @@ final class StopSignal {
     private final @Nullable InputBuffer piped;
     private final Terminal terminal;
     private final CountDownLatch ended = new CountDownLatch(1);
-    private volatile boolean told;
+    private volatile boolean reported;
 
     /** @param piped the input if it comes from a pipe, else null */
-    StopSignal(AppendRun run, @Nullable InputBuffer piped, Terminal terminal) {
+    public StopSignal(AppendRun run, @Nullable InputBuffer piped, Terminal terminal) {
         this.run = run;
         this.piped = piped;
         this.terminal = terminal;
     }
 
     /** Runs {@code sending}, which also prints its outcome. Both may have to happen while the process is being stopped. */
-    void during(Sending sending) throws IOException {
+    public void during(Sending sending) throws IOException {
         Thread atStop = new Thread(this::stop, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
         try {
             sending.run();
-            told = true;
+            reported = true;
         } finally {
             ended.countDown();
             remove(atStop);
@@ -66,12 +68,12 @@ final class StopSignal {
         if (piped != null && !hasEnded(END_MS)) {
             piped.stop();
             long endNs = System.nanoTime() + SEND_MS * 1_000_000;
-            while (!hasEnded(STEP_MS) && !run.isAway() && System.nanoTime() < endNs) {
+            while (!hasEnded(STEP_MS) && !run.isUnreachable() && System.nanoTime() < endNs) {
                 // the run continues
             }
             left = piped.lines() - run.throughLine();
         }
-        if (!told) {
+        if (!reported) {
             terminal.note("stopped. " + run.report()
                     + (left > 0 ? "; " + left + " lines of the input aren't known to be stored" : ""));
         }

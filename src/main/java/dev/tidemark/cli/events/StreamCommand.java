@@ -6,16 +6,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** A command about the events of one stream of a server. */
-abstract class StreamCommand implements Runnable {
-    final Terminal terminal;
+public abstract class StreamCommand implements Runnable {
+    public final Terminal terminal;
 
     @Mixin
-    ServerOptions server = new ServerOptions();
+    public ServerOptions server = new ServerOptions();
 
     @Parameters(index = "0", paramLabel = "STREAM", description = "Name of the stream.")
-    String stream = "";
+    public String stream = "";
 
-    StreamCommand(Terminal terminal) {
+    public StreamCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 }

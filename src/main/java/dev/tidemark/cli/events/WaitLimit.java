@@ -32,6 +32,6 @@ final class WaitLimit {
             throw CommandFailure.refused("there is still no stream '" + Problem.quote(stream)
                     + "' (--wait-for); it may have expired, or the token may not read it");
         }
-        Terminal.pause(FollowRun.LOOK_EVERY_MS);
+        Terminal.pause(FollowRun.POLL_MS);
     }
 }

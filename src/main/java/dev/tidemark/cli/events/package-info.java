@@ -1,4 +1,4 @@
-/** Commands that append and read events, and their forms as text. */
+/** Commands that read, consume, export and erase events, and the forms of events as text. */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.cli.events;

@@ -33,7 +33,7 @@ public final class ImportLines {
     /** True until a line lies after all of the stream's events. */
     private boolean comparing;
 
-    private long passed;
+    private long skipped;
     /** True if the stream has another event with the time of the first line. */
     private boolean metItsTime;
 
@@ -49,8 +49,8 @@ public final class ImportLines {
     }
 
     /** Number of events that the stream had already. */
-    public long passed() {
-        return passed;
+    public long skipped() {
+        return skipped;
     }
 
     /** The line as it is sent; null if the stream has its event already. */
@@ -61,7 +61,7 @@ public final class ImportLines {
         if (byTime != null) {
             NewEvent event = byTime.next(number, line);
             NewEvent fresh =
-                    comparing && passed == 0 ? firstByTime(number, event, byTime) : unlessStored(number, event);
+                    comparing && skipped == 0 ? firstByTime(number, event, byTime) : unlessStored(number, event);
             return fresh == null ? null : envelope(fresh);
         }
         NewEvent event = comparing ? parsedOrNull(line) : null;
@@ -83,7 +83,7 @@ public final class ImportLines {
         if (!comparing || (id != null && id.compareTo(newest()) > 0)) {
             return lastCompared(event);
         }
-        if (id == null && passed == 0) {
+        if (id == null && skipped == 0) {
             return event.time() != NO_TIME && find(event, 0, Long.MAX_VALUE) != null
                     ? null
                     : unknownStart(number, event);
@@ -100,7 +100,7 @@ public final class ImportLines {
             throw CommandFailure.refused("line " + number + " differs in its " + difference + " from the event "
                     + there.id() + ", which the stream has in its place. Import into another stream");
         }
-        passed++;
+        skipped++;
         return null;
     }
 
@@ -127,7 +127,7 @@ public final class ImportLines {
     private @Nullable Event find(NewEvent event, long fromMs, long throughMs) {
         for (Event there = stored.next(fromMs); there != null && there.at() <= throughMs; there = stored.next(fromMs)) {
             if (StoredEvents.difference(there, event) == null) {
-                passed++;
+                skipped++;
                 return there;
             }
             metItsTime |= there.time().orElse(NO_TIME) == event.time();

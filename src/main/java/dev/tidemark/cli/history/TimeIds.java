@@ -54,9 +54,9 @@ public final class TimeIds {
         try {
             event = field == null ? ofEnvelope(line) : ofField(field, line);
         } catch (MalformedBody e) {
-            throw refused(number, e.reason() + wayOut(e.reason(), line));
+            throw refused(number, e.reason() + advice(e.reason(), line));
         } catch (Problem e) {
-            throw refused(number, e.detail() + wayOut(e.detail(), line));
+            throw refused(number, e.detail() + advice(e.detail(), line));
         }
         check(number, event.time());
         lastLine = number;
@@ -141,7 +141,7 @@ public final class TimeIds {
         }
     }
 
-    private String wayOut(String reason, byte[] line) {
+    private String advice(String reason, byte[] line) {
         if (reason.contains("the zone is missing") || reason.contains("no time of day")) {
             return ". Or name the zone of such times with --time-zone";
         }

@@ -17,12 +17,12 @@ final class FollowNotes {
     /** Least duration of a condition that is reported. A shorter one is a step of an ordinary rotation. */
     private static final long LASTS_NS = 5_000_000_000L;
 
-    private static final int TOLD_MAX = 1_000;
+    private static final int REPORTED_MAX = 1_000;
     private static final int NUMBERS_MAX = 1_000;
 
     private final Path log;
     private final Consumer<String> out;
-    private final Set<String> told = new HashSet<>();
+    private final Set<String> reported = new HashSet<>();
     private final Lasting copy = new Lasting();
     private final Lasting denied = new Lasting();
     private @Nullable LogFile named;
@@ -46,7 +46,7 @@ final class FollowNotes {
         this.out = out;
     }
 
-    void reading(LogFile file, Listing listing, Place from) {
+    void reading(LogFile file, Listing listing, LogPosition from) {
         denied.ends();
         if (listing.has(file) && !file.equals(listing.live()) && !file.equals(named)) {
             named = file;
@@ -87,7 +87,7 @@ final class FollowNotes {
     }
 
     void crowd(int strangers) {
-        if (strangers == Whereabouts.STRANGERS_MAX) {
+        if (strangers == FileMatching.STRANGERS_MAX) {
             once(
                     "crowd",
                     "of the files beside " + log + " with similar names, only the newest " + strangers
@@ -164,7 +164,7 @@ final class FollowNotes {
      *
      * @param left the file that was read to its end; null if it is gone
      */
-    void leaving(Whereabouts seen, @Nullable LogFile left, LogFile next, Progress progress) throws IOException {
+    void leaving(FileMatching seen, @Nullable LogFile left, LogFile next, Progress progress) throws IOException {
         long offset = progress.current().offset();
         if (left == null && offset > 0) {
             out.accept("the place in " + log + " is gone: the file was truncated or deleted, and no rotated file"
@@ -177,7 +177,7 @@ final class FollowNotes {
         } else if (left != null && left.isDamaged()) {
             out.accept(left.path() + " breaks off after " + left.size() + " bytes of text; the rest is missing");
         } else if (left != null) {
-            long hole = next.behindNuls(0);
+            long hole = next.afterNuls(0);
             long lost = hole - Math.max(offset, left.size());
             if (lost > 0 && hole < next.size()) {
                 out.accept(lost + " bytes of " + log + " are missing: they were written after the copy " + left.name()
@@ -209,17 +209,17 @@ final class FollowNotes {
         passedOver(seen);
     }
 
-    void passedOver(Whereabouts seen) {
+    void passedOver(FileMatching seen) {
         for (LogFile file : seen.doubtful()) {
             once("doubtful " + file.name(), file.path() + " isn't read: its name isn't like that of a rotated " + log);
         }
     }
 
     private void once(String key, String note) {
-        if (told.size() == TOLD_MAX) {
-            told.clear();
+        if (reported.size() == REPORTED_MAX) {
+            reported.clear();
         }
-        if (told.add(key)) {
+        if (reported.add(key)) {
             out.accept(note);
         }
     }

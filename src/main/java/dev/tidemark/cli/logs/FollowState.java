@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file in which {@code append --follow-file} stores its position: a JSON object on the first line, and a line for each {@link Progress.Stranger}. The file
+ * The file in which {@code append --follow-file} stores its position: a JSON object on the first line, and a line for each {@link Progress.UnrelatedFile}. The file
  * is written before each request, so after a crash the same lines are sent again under the same number, and the server stores them once.
  *
  * <p>The file is locked while it is open. Not thread-safe.
@@ -34,7 +34,8 @@ public class FollowState implements Closeable {
      * @param end offset after its last line
      * @param progress the progress after its last line; at {@code from} if the file doesn't have it
      */
-    public record Sending(String stream, String producer, long seq, Place from, long end, Progress progress) {
+    public record SavedRequest(
+            String stream, String producer, long seq, LogPosition from, long end, Progress progress) {
         private String json() {
             return "{\"stream\":" + JsonText.quote(stream) + "," + members(from) + ",\"end\":" + end + ",\"producer\":"
                     + JsonText.quote(producer) + ",\"seq\":" + seq + ",\"since_us\":" + progress.sinceUs()
@@ -47,13 +48,13 @@ public class FollowState implements Closeable {
                             .collect(Collectors.joining());
         }
 
-        private static Sending of(JsonFields fields, Stream<String> moreLines) {
+        private static SavedRequest of(JsonFields fields, Stream<String> moreLines) {
             String stream = fields.text("stream");
             String producer = fields.text("producer");
             if (stream == null || producer == null) {
                 throw new JsonFields.Malformed("it has no stream or no producer");
             }
-            Place from = place(fields);
+            LogPosition from = place(fields);
             long seq = fields.number("seq", -1);
             long end = fields.number("end", -1);
             if (producer.isEmpty() || seq < 0 || end < from.offset()) {
@@ -73,20 +74,20 @@ public class FollowState implements Closeable {
                                     .toList(),
                             fields.number("since_us", 0),
                             fields.text("rotated_name", ""));
-            return new Sending(stream, producer, seq, from, end, progress);
+            return new SavedRequest(stream, producer, seq, from, end, progress);
         }
     }
 
-    private static String members(Place place) {
+    private static String members(LogPosition place) {
         return "\"inode\":" + place.inode() + ",\"offset\":" + place.offset() + ",\"mark\":" + place.mark()
                 + ",\"modified_us\":" + place.modifiedUs() + (place.start() == 0 ? "" : ",\"start\":" + place.start())
                 + ",\"head\":\"" + place.head() + "\""
                 + (place.encoding() == TextEncoding.UTF_8 ? "" : ",\"encoding\":\"" + place.encoding() + "\"");
     }
 
-    private static Place place(JsonFields fields) {
+    private static LogPosition place(JsonFields fields) {
         String name = fields.text("encoding", TextEncoding.UTF_8.name());
-        Place place = new Place(
+        LogPosition place = new LogPosition(
                 fields.number("inode", 0),
                 fields.number("offset", 0),
                 fields.number("mark", 0),
@@ -104,10 +105,10 @@ public class FollowState implements Closeable {
     }
 
     /** Parses one stranger; none for a line that a kill has left half written. */
-    private static Stream<Progress.Stranger> stranger(String line) {
+    private static Stream<Progress.UnrelatedFile> stranger(String line) {
         try {
             JsonFields fields = JsonFields.of(line.getBytes(StandardCharsets.UTF_8));
-            return Stream.of(new Progress.Stranger((int) fields.number("name", 0), place(fields)));
+            return Stream.of(new Progress.UnrelatedFile((int) fields.number("name", 0), place(fields)));
         } catch (JsonFields.Malformed e) {
             return Stream.empty();
         }
@@ -140,7 +141,7 @@ public class FollowState implements Closeable {
     }
 
     /** The last request that was recorded; null if there is none yet. */
-    public @Nullable Sending read() throws IOException {
+    public @Nullable SavedRequest read() throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES_MAX);
         while (file.read(bytes, bytes.position()) > 0) {
             // reads on
@@ -151,7 +152,7 @@ public class FollowState implements Closeable {
         }
         try {
             // The rest of an older, longer state may follow the lines.
-            return Sending.of(
+            return SavedRequest.of(
                     JsonFields.of(text.lines().findFirst().orElse("").getBytes(StandardCharsets.UTF_8)),
                     text.lines().skip(1));
         } catch (JsonFields.Malformed e) {
@@ -160,7 +161,7 @@ public class FollowState implements Closeable {
         }
     }
 
-    void write(Sending sending) throws IOException {
+    void write(SavedRequest sending) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(sending.json().getBytes(StandardCharsets.UTF_8));
         int written = file.write(bytes, 0);
         if (written < bytes.limit()) {

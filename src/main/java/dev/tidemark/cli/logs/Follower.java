@@ -24,7 +24,7 @@ public final class Follower {
     private final String stream;
     private final FollowState state;
     private final GrowingFile file;
-    private final FollowState.@Nullable Sending last;
+    private final FollowState.@Nullable SavedRequest last;
     /** The progress that the state file has as stored; null if that file has a request. */
     private @Nullable Progress settled;
 
@@ -32,7 +32,7 @@ public final class Follower {
     public Follower(
             String stream,
             FollowState state,
-            FollowState.@Nullable Sending last,
+            FollowState.@Nullable SavedRequest last,
             LogFolder folder,
             Consumer<String> notes)
             throws IOException {
@@ -66,7 +66,7 @@ public final class Follower {
             settle(requests);
             return false;
         }
-        note(requests, read.from(), read.to().offset());
+        save(requests, read.from(), read.to().offset());
         settled = null;
         requests.send(read.lines());
         return true;
@@ -78,12 +78,13 @@ public final class Follower {
         if (settled == null
                 || !settled.current().equals(now.current())
                 || settled.strangers().size() != now.strangers().size()) {
-            note(requests, now.current(), now.current().offset());
+            save(requests, now.current(), now.current().offset());
             settled = now;
         }
     }
 
-    private void note(Requests requests, Place from, long end) throws IOException {
-        state.write(new FollowState.Sending(stream, requests.producer(), requests.seq(), from, end, file.progress()));
+    private void save(Requests requests, LogPosition from, long end) throws IOException {
+        state.write(
+                new FollowState.SavedRequest(stream, requests.producer(), requests.seq(), from, end, file.progress()));
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * A log file that another program writes and rotates, read line by line, each once. After a rotation, the rest of the old file is read first, and then the
  * newer files. Rotation may rename, copy and truncate, and compress.
  *
- * <p>Each step lists the files anew, and {@link Whereabouts} identifies them. So a running follower and a restarted one behave alike. Files change while they
+ * <p>Each step lists the files anew, and {@link FileMatching} identifies them. So a running follower and a restarted one behave alike. Files change while they
  * are read, so a step counts only if a second listing after it has the same result.
  *
  * <p>Not thread-safe.
@@ -37,13 +37,13 @@ final class GrowingFile {
     private long waitingSinceNs = Long.MAX_VALUE;
 
     /** The position after which the next lines lie, with its file. The index is {@link #CURRENT}, or that of an earlier position. */
-    private record Source(int index, Place place, LogFile file) {}
+    private record Source(int index, LogPosition place, LogFile file) {}
 
     /** @param progress null to begin at the beginning of the newest file */
     GrowingFile(LogFolder folder, @Nullable Progress progress, FollowNotes notes) throws IOException {
         this.folder = folder;
         this.notes = notes;
-        this.progress = progress == null ? steadily(this::beginning) : progress;
+        this.progress = progress == null ? retryingRotation(this::beginning) : progress;
     }
 
     /** The state that a later process needs to continue after all lines that were read. */
@@ -56,7 +56,7 @@ final class GrowingFile {
     LogLines next(int linesMax, int bytesMax, long nowNs) throws IOException {
         try {
             while (true) {
-                Whereabouts seen = look();
+                FileMatching seen = matchFiles();
                 Source source = source(seen);
                 if (source != null) {
                     return read(seen, source, Limit.of(linesMax, bytesMax));
@@ -95,12 +95,12 @@ final class GrowingFile {
      * @param from the position of the first line
      * @param end the offset after the last one
      */
-    List<byte[]> again(Place from, long end) throws IOException {
-        return from.offset() == end ? List.of() : steadily(() -> readAgain(from, end));
+    List<byte[]> again(LogPosition from, long end) throws IOException {
+        return from.offset() == end ? List.of() : retryingRotation(() -> readAgain(from, end));
     }
 
-    private List<byte[]> readAgain(Place from, long end) throws IOException {
-        Whereabouts seen = look();
+    private List<byte[]> readAgain(LogPosition from, long end) throws IOException {
+        FileMatching seen = matchFiles();
         LogFile file = seen.current();
         for (int i = 0; i < progress.earlier().size(); i++) {
             if (progress.earlier().get(i).offset() == end && progress.current().offset() != end) {
@@ -109,9 +109,9 @@ final class GrowingFile {
         }
         // A state file that has only the position before the request may point into the middle of a code unit.
         boolean isBefore = progress.current().equals(from);
-        Place first = file != null && isBefore && from.offset() > 0 ? measured(file, from) : from;
+        LogPosition first = file != null && isBefore && from.offset() > 0 ? measured(file, from) : from;
         List<byte[]> lines = List.of();
-        Place behind = from;
+        LogPosition behind = from;
         if (file != null) {
             boolean isWhole = file.size() >= end;
             long unit = isBefore ? encodingOf(file).unitBytes() : 1;
@@ -120,9 +120,9 @@ final class GrowingFile {
             lines = read.lines();
             behind = isWhole
                     ? read.to()
-                    : Place.at(file, read.to().start(), end, read.to().encoding());
+                    : LogPosition.at(file, read.to().start(), end, read.to().encoding());
         }
-        if (!Objects.equals(look().current(), seen.current())) {
+        if (!Objects.equals(matchFiles().current(), seen.current())) {
             throw new NoSuchFileException(folder.path().toString());
         }
         notes.again(file, end);
@@ -130,10 +130,10 @@ final class GrowingFile {
         return lines;
     }
 
-    private static Place measured(LogFile file, Place place) throws IOException {
+    private static LogPosition measured(LogFile file, LogPosition place) throws IOException {
         TextEncoding encoding = encodingOf(file);
         long unit = encoding.unitBytes();
-        return Place.at(file, file.behindNuls(0), (place.offset() + unit - 1) / unit * unit, encoding);
+        return LogPosition.at(file, file.afterNuls(0), (place.offset() + unit - 1) / unit * unit, encoding);
     }
 
     private static TextEncoding encodingOf(LogFile file) throws IOException {
@@ -143,12 +143,12 @@ final class GrowingFile {
 
     // ---- lines
 
-    private Whereabouts look() throws IOException {
-        return new Whereabouts(progress, folder.list(open));
+    private FileMatching matchFiles() throws IOException {
+        return new FileMatching(progress, folder.list(open));
     }
 
     /** Finds the oldest position after which there is a whole line; null if there is none. */
-    private @Nullable Source source(Whereabouts seen) throws IOException {
+    private @Nullable Source source(FileMatching seen) throws IOException {
         for (int i = 0; i < progress.earlier().size(); i++) {
             LogFile file = seen.earlier(i);
             if (file != null && hasLine(file, progress.earlier().get(i))) {
@@ -159,7 +159,7 @@ final class GrowingFile {
         return file != null && hasLine(file, progress.current()) ? new Source(CURRENT, progress.current(), file) : null;
     }
 
-    private static boolean hasLine(LogFile file, Place place) throws IOException {
+    private static boolean hasLine(LogFile file, LogPosition place) throws IOException {
         return file.size() > place.offset()
                 && !LogLines.read(file, place, Limit.of(1, 1), NOTHING).isEmpty();
     }
@@ -168,9 +168,9 @@ final class GrowingFile {
      * Returns the file of the current position. That is the open file if it has left the folder, unless the newest file has replaced it; otherwise the one that
      * was found.
      */
-    private @Nullable LogFile fileOfCurrent(Whereabouts seen) throws IOException {
+    private @Nullable LogFile fileOfCurrent(FileMatching seen) throws IOException {
         LogFile found = seen.current();
-        Place place = progress.current();
+        LogPosition place = progress.current();
         if (open == null || seen.listing().has(open) || !place.isIn(open)) {
             return found;
         }
@@ -178,10 +178,10 @@ final class GrowingFile {
         return isReplaced ? found : open;
     }
 
-    private @Nullable LogLines read(Whereabouts seen, Source source, Limit limit) throws IOException {
+    private @Nullable LogLines read(FileMatching seen, Source source, Limit limit) throws IOException {
         LogFile file = source.file();
         LogLines read = LogLines.read(file, source.place(), limit, begunLine(seen, file, source.place()));
-        Whereabouts after = look();
+        FileMatching after = matchFiles();
         Source still = source(after);
         boolean agrees =
                 source.equals(still) || (still == null && limit.unended() && file.equals(fileOfCurrent(after)));
@@ -198,7 +198,7 @@ final class GrowingFile {
             progress = progress.at(read.to().in(file));
             waitingSinceNs = limit.unended() ? waitingSinceNs : Long.MAX_VALUE;
         } else {
-            List<Place> earlier = new ArrayList<>(progress.earlier());
+            List<LogPosition> earlier = new ArrayList<>(progress.earlier());
             earlier.replaceAll(left ->
                     left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
             progress = progress.with(earlier, progress.strangers());
@@ -208,26 +208,26 @@ final class GrowingFile {
 
     /** False if the file was truncated during its first read, which no position would show. */
     private static boolean startsAsRead(LogFile file, LogLines read) throws IOException {
-        return read.from().offset() > 0 || file.behindNuls(0) == read.to().start();
+        return read.from().offset() > 0 || file.afterNuls(0) == read.to().start();
     }
 
     /** Returns the first half of a line that a copy has cut in two, if the offset of the second half shows that nothing lay between. */
-    private byte[] begunLine(Whereabouts seen, LogFile file, Place place) throws IOException {
+    private byte[] begunLine(FileMatching seen, LogFile file, LogPosition place) throws IOException {
         int last = progress.earlier().size() - 1;
         LogFile copy = place.offset() == 0 ? seen.earlier(last) : null;
         if (copy == null || !goesOnIn(copy, file)) {
             return NOTHING;
         }
-        long from = copy.behindNuls(progress.earlier().get(last).offset());
+        long from = copy.afterNuls(progress.earlier().get(last).offset());
         return copy.bytes(from, (int) Math.min(Integer.MAX_VALUE, Math.max(0, copy.size() - from)));
     }
 
     private static boolean goesOnIn(LogFile copy, LogFile next) throws IOException {
-        return next.behindNuls(0) == copy.size();
+        return next.afterNuls(0) == copy.size();
     }
 
     private boolean hasUnendedLine(LogFile file, LogFile next) throws IOException {
-        return file.behindNuls(progress.current().offset()) < file.size() && !file.isDamaged() && !goesOnIn(file, next);
+        return file.afterNuls(progress.current().offset()) < file.size() && !file.isDamaged() && !goesOnIn(file, next);
     }
 
     // ---- files
@@ -241,20 +241,20 @@ final class GrowingFile {
                 .max()
                 .orElse(live == null ? 0 : Long.MAX_VALUE);
         long sinceUs = live == null ? newestUs : Math.min(newestUs, live.modifiedUs());
-        Place place = Place.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
+        LogPosition place = LogPosition.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
         Progress first = new Progress(place, List.of(), List.of(), sinceUs, "");
         if (live != null) {
             var unused = live.channel(); // A log that can't be read at the start is an error.
         }
-        return first.with(List.of(), new Whereabouts(first, listing).strangers(true));
+        return first.with(List.of(), new FileMatching(first, listing).strangers(true));
     }
 
     /** Records in which files the positions were found, and which files lie beside the log. */
-    private void learn(Whereabouts seen) throws IOException {
+    private void learn(FileMatching seen) throws IOException {
         LogFile found = seen.current();
         LogFile live = seen.listing().live();
-        Place place = progress.current();
-        List<Progress.Stranger> strangers = progress.strangers();
+        LogPosition place = progress.current();
+        List<Progress.UnrelatedFile> strangers = progress.strangers();
         if (found != null && found.equals(live)) {
             strangers = seen.strangers(false);
             notes.crowd(strangers.size());
@@ -273,10 +273,10 @@ final class GrowingFile {
     }
 
     /** The earlier positions whose files still exist. */
-    private List<Place> earlier(Whereabouts seen) {
-        List<Place> earlier = new ArrayList<>();
+    private List<LogPosition> earlier(FileMatching seen) {
+        List<LogPosition> earlier = new ArrayList<>();
         for (int i = 0; i < progress.earlier().size(); i++) {
-            Place left = progress.earlier().get(i);
+            LogPosition left = progress.earlier().get(i);
             LogFile file = seen.earlier(i);
             boolean isAmongLast = i >= progress.earlier().size() - EARLIER_MAX;
             if (file != null) {
@@ -289,10 +289,10 @@ final class GrowingFile {
     }
 
     /** Goes to the beginning of the next file. False if the files have changed meanwhile. */
-    private boolean leave(Whereabouts seen, List<LogFile> later) throws IOException {
+    private boolean leave(FileMatching seen, List<LogFile> later) throws IOException {
         LogFile next = later.get(0);
         var unused = next.channel(); // While the file is open, no other file can get its inode number.
-        Whereabouts after = look();
+        FileMatching after = matchFiles();
         if (source(after) != null
                 || !Objects.equals(after.current(), seen.current())
                 || after.later().indexOf(next) != 0) {
@@ -301,8 +301,8 @@ final class GrowingFile {
         LogFile found = after.current();
         notes.leaving(after, fileOfCurrent(after), next, progress);
         learn(after);
-        Place place = progress.current();
-        List<Place> earlier = new ArrayList<>(progress.earlier());
+        LogPosition place = progress.current();
+        List<LogPosition> earlier = new ArrayList<>(progress.earlier());
         long sinceUs = later.stream().mapToLong(LogFile::modifiedUs).min().orElseThrow();
         for (LogFile passed : after.copiesOfCurrent()) {
             earlier.add(passed.end());
@@ -314,7 +314,7 @@ final class GrowingFile {
         // A copy that is being made may stay older than the newest file.
         LogFile copy = after.copy();
         sinceUs = copy == null ? sinceUs : Math.min(sinceUs, copy.modifiedUs());
-        Place beginning = Place.beginning(next.inode(), next.modifiedUs(), place.encoding());
+        LogPosition beginning = LogPosition.beginning(next.inode(), next.modifiedUs(), place.encoding());
         progress = new Progress(beginning, earlier, progress.strangers(), sinceUs, progress.rotatedName());
         open = next;
         waitingSinceNs = Long.MAX_VALUE;
@@ -332,7 +332,7 @@ final class GrowingFile {
     }
 
     /** Repeats a step until no rotation disturbs it. */
-    private static <T> T steadily(Step<T> step) throws IOException {
+    private static <T> T retryingRotation(Step<T> step) throws IOException {
         for (int tries = 1; ; tries++) {
             try {
                 return step.run();

@@ -58,8 +58,8 @@ final class GzipLogFile extends LogFile {
     }
 
     @Override
-    long behindNuls(long from) throws IOException {
-        return from <= survey().start() ? survey().start() : super.behindNuls(from);
+    long afterNuls(long from) throws IOException {
+        return from <= survey().start() ? survey().start() : super.afterNuls(from);
     }
 
     @Override

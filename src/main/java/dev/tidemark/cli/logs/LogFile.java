@@ -50,7 +50,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
 
     private Entry entry;
     private @Nullable FileChannel channel;
-    private @Nullable Place end;
+    private @Nullable LogPosition end;
     private boolean used;
 
     LogFile(Entry entry) {
@@ -118,7 +118,7 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
     }
 
     /** The first offset from {@code from} on that has no NUL; the size if there is none. */
-    long behindNuls(long from) throws IOException {
+    long afterNuls(long from) throws IOException {
         long at = from;
         while (true) {
             byte[] block = bytes(at, NULS.length);
@@ -131,10 +131,10 @@ public sealed class LogFile implements Closeable permits GzipLogFile {
     }
 
     /** The position at the end of the content. */
-    Place end() throws IOException {
+    LogPosition end() throws IOException {
         if (end == null) {
             long size = size();
-            end = Place.at(this, Math.min(size, behindNuls(0)), size, TextEncoding.UTF_8);
+            end = LogPosition.at(this, Math.min(size, afterNuls(0)), size, TextEncoding.UTF_8);
         }
         return end.in(this);
     }

@@ -13,7 +13,7 @@ import java.util.List;
  * @param to the position after the last one
  * @param lines UTF-8, without their ends
  */
-record LogLines(Place from, Place to, List<byte[]> lines) {
+record LogLines(LogPosition from, LogPosition to, List<byte[]> lines) {
     /** Longest line. A longer one is cut, and no server would accept it anyway. */
     private static final int LINE_BYTES_MAX = 64 << 20;
 
@@ -42,8 +42,8 @@ record LogLines(Place from, Place to, List<byte[]> lines) {
      *
      * @param begun raw bytes that belong before the first line
      */
-    static LogLines read(LogFile file, Place from, Limit limit, byte[] begun) throws IOException {
-        long start = from.offset() == 0 ? file.behindNuls(0) : from.start();
+    static LogLines read(LogFile file, LogPosition from, Limit limit, byte[] begun) throws IOException {
+        long start = from.offset() == 0 ? file.afterNuls(0) : from.start();
         TextEncoding encoding = from.offset() == 0 ? encodingOf(file, start, from.encoding()) : from.encoding();
         int unit = encoding.unitBytes();
         List<byte[]> lines = new ArrayList<>();
@@ -73,11 +73,11 @@ record LogLines(Place from, Place to, List<byte[]> lines) {
                 break;
             }
             // NULs before a line are skipped without being kept, because there may be gigabytes of them.
-            long next = at > 0 ? offset + at : file.behindNuls(offset) / unit * unit;
+            long next = at > 0 ? offset + at : file.afterNuls(offset) / unit * unit;
             length = next == offset ? 2 * length : BLOCK_BYTES;
             offset = next;
         }
-        return new LogLines(from, lines.isEmpty() ? from : Place.at(file, start, done, encoding), lines);
+        return new LogLines(from, lines.isEmpty() ? from : LogPosition.at(file, start, done, encoding), lines);
     }
 
     /** Detects a file's encoding. A writer that continues after a truncation writes no new byte order mark, but its text has NULs if it is still UTF-16. */

@@ -11,14 +11,19 @@ import java.util.List;
  * @param sinceUs files that were last changed before this time are history, Unix microseconds
  * @param rotatedName name of the last rotated file that held a position, which shows how the others are named; empty if there was none
  */
-record Progress(Place current, List<Place> earlier, List<Stranger> strangers, long sinceUs, String rotatedName) {
+record Progress(
+        LogPosition current,
+        List<LogPosition> earlier,
+        List<UnrelatedFile> strangers,
+        long sinceUs,
+        String rotatedName) {
     /**
      * A file that isn't to be read.
      *
      * @param name hash code of its name
      * @param end the position at its end
      */
-    record Stranger(int name, Place end) {}
+    record UnrelatedFile(int name, LogPosition end) {}
 
     Progress {
         earlier = List.copyOf(earlier);
@@ -26,15 +31,15 @@ record Progress(Place current, List<Place> earlier, List<Stranger> strangers, lo
     }
 
     /** The progress of a state file that has only a position. */
-    static Progress of(Place place) {
+    static Progress of(LogPosition place) {
         return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1, "");
     }
 
-    Progress at(Place place) {
+    Progress at(LogPosition place) {
         return new Progress(place, earlier, strangers, sinceUs, rotatedName);
     }
 
-    Progress with(List<Place> places, List<Stranger> others) {
+    Progress with(List<LogPosition> places, List<UnrelatedFile> others) {
         return new Progress(current, places, others, sinceUs, rotatedName);
     }
 }

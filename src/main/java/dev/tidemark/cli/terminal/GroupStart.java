@@ -61,7 +61,7 @@ public final class GroupStart {
      */
     private static @Nullable Long ofCommands(String typed) {
         try {
-            boolean isOdd = typed.matches("\\d{1,9}|\\d+-\\d+|-\\d+") || TimeText.doubt(typed) != null;
+            boolean isOdd = typed.matches("\\d{1,9}|\\d+-\\d+|-\\d+") || TimeText.warning(typed) != null;
             return isOdd ? null : TimeArgument.parseStartMs("after", typed);
         } catch (CommandFailure | Problem noTime) {
             return null;

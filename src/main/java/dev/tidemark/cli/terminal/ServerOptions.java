@@ -19,7 +19,7 @@ import picocli.CommandLine.ScopeType;
 /** Address of the server and token of the user: options of every command that talks to a server, and of its subcommands. */
 public final class ServerOptions {
     private static final Duration CONNECT_WITHIN = Duration.ofSeconds(5);
-    private static final Duration ANSWER_WITHIN = Duration.ofSeconds(60);
+    private static final Duration RESPONSE_WITHIN = Duration.ofSeconds(60);
 
     @Option(
             names = "--url",
@@ -101,7 +101,7 @@ public final class ServerOptions {
             throw CommandFailure.usage(
                     "--url: '" + Problem.quote(UserInfo.hidden(url)) + "' isn't a URL such as http://127.0.0.1:8440");
         }
-        builder = builder.answerWithin(ANSWER_WITHIN).deadline(ANSWER_WITHIN);
+        builder = builder.answerWithin(RESPONSE_WITHIN).deadline(RESPONSE_WITHIN);
         if (tokenFile != null) {
             if (token != null) {
                 throw CommandFailure.usage("--token and --token-file exclude each other");

@@ -205,7 +205,7 @@ final class Connection {
         }
     }
 
-    void giveBack() {
+    void returnToPool() {
         // A tunnel has no channel, and so can't be checked.
         Connection surplus = this;
         if (plain.getChannel() != null) {

@@ -264,7 +264,7 @@ public final class Fetch {
         Connection open = held;
         held = null;
         if (open != null && reusable) {
-            open.giveBack();
+            open.returnToPool();
         } else if (open != null) {
             open.close();
         }

@@ -2,14 +2,14 @@ package dev.tidemark.cluster.init;
 
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.catalog.StreamRecord;
-import dev.tidemark.cluster.init.InitNote.State;
+import dev.tidemark.cluster.init.InitMarker.State;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.shard.CopiedQueue;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
-import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.TierContents;
 import java.io.IOException;
@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Objects keep their names below the folder of their shard. So comparing the two listings shows what is left to
  * copy, wherever an earlier run ended. Each shard also gets the source's last claim, so that the epochs of its owners
  * are higher than those in the objects' names. After a clean stop, that claim is a {@link StopMark} of the shard's
- * streams, with the server's id reservation. The {@link InitNote} is written first and last, and keeps nodes from
+ * streams, with the server's id reservation. The {@link InitMarker} is written first and last, and keeps nodes from
  * starting in between.
  */
 public final class ClusterInit {
     /** Most attempts to list a source, whose server may remove objects meanwhile. */
-    private static final int LOOKS_MAX = 5;
+    private static final int LISTINGS_MAX = 5;
 
     private final ObjectStore source;
     private final ObjectStore target;
@@ -83,16 +83,16 @@ public final class ClusterInit {
 
     /** @throws IOException if a store fails, or as {@link Refused}; another run continues from there */
     public Outcome run() throws IOException {
-        InitNote before = mirror.note();
-        TierContents contents = look();
+        InitMarker before = mirror.readMarker();
+        TierContents contents = listSource();
         checkSource(contents);
         checkTarget(before, contents);
-        mirror.tellOfCollections(contents.streams().stream().map(TierContents.Held::record));
+        mirror.warnOfCollections(contents.streams().stream().map(TierContents.StoredStream::record));
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
-        StopMark mark = trueMark(contents, ends);
+        StopMark mark = verifiedStopMarker(contents, ends);
         State goal = mark != null ? State.WHOLE : options.acceptsLoss() ? State.WITH_GAP : State.COPYING;
 
-        InitNote note = new InitNote(
+        InitMarker note = new InitMarker(
                 options.source(),
                 contents.claim(),
                 options.cluster(),
@@ -126,7 +126,7 @@ public final class ClusterInit {
 
     // ---- before anything is written
 
-    private TierContents look() throws IOException {
+    private TierContents listSource() throws IOException {
         for (int looks = 1; ; looks++) {
             try {
                 if (TierContents.isOfCluster(source)) {
@@ -142,7 +142,7 @@ public final class ClusterInit {
             } catch (Refused | ObjectStore.Refused e) {
                 throw e;
             } catch (IOException e) {
-                if (looks == LOOKS_MAX) {
+                if (looks == LISTINGS_MAX) {
                     throw e;
                 }
             }
@@ -158,7 +158,7 @@ public final class ClusterInit {
                                     + " restore the backup with `tidemark cluster restore`"));
         }
         List<StreamRecord> records = Stream.concat(
-                        contents.streams().stream().map(TierContents.Held::record), young.adopted().stream())
+                        contents.streams().stream().map(TierContents.StoredStream::record), young.adopted().stream())
                 .filter(record -> !record.id().name().isShared())
                 .toList();
         TierMirror.refuse(
@@ -172,7 +172,7 @@ public final class ClusterInit {
                 "streams of a newer format can't be copied: ");
     }
 
-    private void checkTarget(@Nullable InitNote before, TierContents contents) throws IOException {
+    private void checkTarget(@Nullable InitMarker before, TierContents contents) throws IOException {
         mirror.checkTarget(before);
         if (before != null && !goesOnFrom(before.claim(), contents.claims())) {
             throw new Refused("tier.url has a copy of another tier, which was at " + before.source()
@@ -194,7 +194,8 @@ public final class ClusterInit {
      * Returns the marker of a clean stop, if the source has all events that the marker lists; otherwise null. Adds the
      * streams' ends to {@code ends}.
      */
-    private @Nullable StopMark trueMark(TierContents contents, Map<StreamId, ArchiveCount> ends) throws IOException {
+    private @Nullable StopMark verifiedStopMarker(TierContents contents, Map<StreamId, ArchiveCount> ends)
+            throws IOException {
         StopMark mark = contents.mark(source);
         if (mark == null) {
             return null;
@@ -215,7 +216,7 @@ public final class ClusterInit {
     /** Lists the source's objects that the target needs, by their names in the target. */
     private Map<String, Stored> wanted(TierContents contents) {
         Map<String, Stored> wanted = new TreeMap<>();
-        for (TierContents.Held stream : contents.streams()) {
+        for (TierContents.StoredStream stream : contents.streams()) {
             shardsOf(stream.record().id())
                     .forEach(shard -> stream.objects()
                             .forEach(object -> wanted.put(TierMirror.folder(shard) + object.name(), object)));
@@ -241,7 +242,7 @@ public final class ClusterInit {
      */
     private void claimShards(String claim, @Nullable StopMark mark, Map<StreamId, ArchiveCount> ends)
             throws IOException {
-        SideBySide.run(
+        ParallelRequests.run(
                 target,
                 IntStream.range(0, options.shards()).boxed().toList(),
                 shard -> {

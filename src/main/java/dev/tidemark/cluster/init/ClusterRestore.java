@@ -4,17 +4,17 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.cluster.init.ClusterInit.Options;
 import dev.tidemark.cluster.init.ClusterInit.Outcome;
 import dev.tidemark.cluster.init.ClusterInit.Refused;
-import dev.tidemark.cluster.init.InitNote.State;
+import dev.tidemark.cluster.init.InitMarker.State;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.spread.Spread;
-import dev.tidemark.tier.BackupCheck;
-import dev.tidemark.tier.BackupRun;
 import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
 import dev.tidemark.tier.TierContents;
+import dev.tidemark.tier.backup.BackupCheck;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -61,17 +61,18 @@ public final class ClusterRestore {
 
     /** @throws IOException if a store fails, or as {@link Refused} */
     public Outcome run() throws IOException {
-        mirror.checkTarget(mirror.note());
+        mirror.checkTarget(mirror.readMarker());
         TierContents contents = TierContents.of(backup);
-        List<StreamRecord> records =
-                contents.streams().stream().map(TierContents.Held::record).toList();
+        List<StreamRecord> records = contents.streams().stream()
+                .map(TierContents.StoredStream::record)
+                .toList();
         DeletedNames.in(backup).ifPresent(progress);
         checkSource(contents, records);
-        BackupRun.warning(backup).ifPresent(progress);
-        mirror.tellOfCollections(records.stream());
+        UnfinishedRunFile.warning(backup).ifPresent(progress);
+        mirror.warnOfCollections(records.stream());
         checkDamage();
 
-        InitNote note = new InitNote(
+        InitMarker note = new InitMarker(
                 options.source(),
                 "",
                 options.cluster(),
@@ -133,7 +134,7 @@ public final class ClusterRestore {
         Set<StreamId> spread = new HashSet<>();
         Set<StreamName> checkpoints = new HashSet<>();
         int membersMax = 0;
-        for (TierContents.Held stream : contents.streams()) {
+        for (TierContents.StoredStream stream : contents.streams()) {
             int members = stream.record().fixed().spread();
             if (members > 1) {
                 spread.add(stream.record().id());
@@ -147,7 +148,7 @@ public final class ClusterRestore {
         }
         for (int member = 0; member < membersMax; member++) {
             MemberStore part = new MemberStore(backup, member);
-            for (TierContents.Held stream : TierContents.of(part).streams()) {
+            for (TierContents.StoredStream stream : TierContents.of(part).streams()) {
                 if (spread.contains(stream.record().id())
                         || checkpoints.contains(stream.record().id().name())) {
                     add(stream, member, part.folder(), wanted);
@@ -158,7 +159,7 @@ public final class ClusterRestore {
     }
 
     /** @param folder the part of the backup that has the stream's objects */
-    private void add(TierContents.Held stream, int member, String folder, Map<String, Stored> wanted) {
+    private void add(TierContents.StoredStream stream, int member, String folder, Map<String, Stored> wanted) {
         String shard = TierMirror.folder(Spread.shardOf(stream.record().id().name(), member, options.shards()));
         stream.objects()
                 .forEach(object ->

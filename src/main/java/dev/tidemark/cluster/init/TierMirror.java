@@ -8,7 +8,7 @@ import dev.tidemark.cluster.init.ClusterInit.Refused;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
-import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.ParallelRequests;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -51,17 +51,17 @@ final class TierMirror {
 
     /** Reads the marker that an earlier run has left; null if there is none. Refuses a tier that a cluster has used. */
     @Nullable
-    InitNote note() throws IOException {
+    InitMarker readMarker() throws IOException {
         List<Stored> claims = withoutMarks("cluster/");
-        if (claims.stream().anyMatch(claim -> !claim.name().equals(InitNote.NAME))) {
+        if (claims.stream().anyMatch(claim -> !claim.name().equals(InitMarker.NAME))) {
             throw new Refused("tier.url: a cluster has used this tier already, and nothing can be added to it;"
                     + " copy to an empty tier.url, for a cluster with an empty Redis");
         }
-        return claims.isEmpty() ? null : InitNote.read(target, claims.get(0));
+        return claims.isEmpty() ? null : InitMarker.read(target, claims.get(0));
     }
 
     /** Refuses a tier that has anything but an earlier run's copy of the same source. */
-    void checkTarget(@Nullable InitNote before) throws IOException {
+    void checkTarget(@Nullable InitMarker before) throws IOException {
         if (before == null) {
             for (String used : List.of("owner/", "s/", "shard-")) {
                 List<Stored> found = target.list(used);
@@ -102,13 +102,13 @@ final class TierMirror {
      * Deletes the objects that aren't wanted any more, and copies the missing ones. Returns false if some have vanished
      * from the source meanwhile.
      */
-    boolean run(Map<String, Stored> wanted, InitNote note) throws IOException {
+    boolean run(Map<String, Stored> wanted, InitMarker note) throws IOException {
         List<Stored> there = withoutMarks("shard-");
         checkStill(note);
         List<Stored> needless = there.stream()
                 .filter(object -> !wanted.containsKey(object.name()))
                 .toList();
-        SideBySide.run(
+        ParallelRequests.run(
                 target,
                 needless,
                 object -> {
@@ -117,7 +117,7 @@ final class TierMirror {
                 },
                 object -> removed += object.name().contains("/s/") ? 1 : 0);
         List<Map.Entry<String, Stored>> missing = missing(wanted, there);
-        SideBySide.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
+        ParallelRequests.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
             if (bytes >= 0) {
                 boolean passes = (copiedBytes + bytes) / PROGRESS_BYTES > copiedBytes / PROGRESS_BYTES;
                 copied++;
@@ -180,26 +180,26 @@ final class TierMirror {
     }
 
     /** Refuses to continue if a node or another run has begun to use the tier. */
-    void checkStill(InitNote note) throws IOException {
-        if (!note.equals(note())) {
+    void checkStill(InitMarker note) throws IOException {
+        if (!note.equals(readMarker())) {
             throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
         }
     }
 
-    void write(InitNote note) throws IOException {
-        target.putText(InitNote.NAME, note.format(), file());
+    void write(InitMarker note) throws IOException {
+        target.putText(InitMarker.NAME, note.format(), file());
     }
 
     Path file() {
         return scratch.resolve(UUID.randomUUID() + ".part");
     }
 
-    Outcome outcome(InitNote.State state, int streams) {
+    Outcome outcome(InitMarker.State state, int streams) {
         return new Outcome(state, streams, copied, copiedBytes, removed);
     }
 
     /** Warns of each collection that becomes an ordinary stream, because the number of shards changes. */
-    void tellOfCollections(Stream<StreamRecord> records) {
+    void warnOfCollections(Stream<StreamRecord> records) {
         records.filter(record -> record.fixed().isCollection() && record.fixed().spread() != options.shards())
                 .forEach(
                         record -> progress.accept(

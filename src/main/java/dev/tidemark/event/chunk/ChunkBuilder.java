@@ -164,7 +164,7 @@ public final class ChunkBuilder {
      *
      * @param cursor as {@link Cursor#bytes}
      */
-    public void addGiven(Chunk from, int i, byte[] cursor, boolean provisional) {
+    public void addForReader(Chunk from, int i, byte[] cursor, boolean provisional) {
         int length = from.payloadLength(i);
         int before = ContentType.isJson(from.type(i)) ? 0 : length;
         begin(

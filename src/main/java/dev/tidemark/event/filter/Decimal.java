@@ -18,10 +18,10 @@ final class Decimal {
 
     /** Reads a number as JSON has it. Also takes a plus, zeros at the start, and a point at either end. False for any other text. */
     boolean read(byte[] text, int from, int to) {
-        int start = behindSign(text, from, to);
-        int point = JsonBytes.behindDigits(text, start, to);
+        int start = afterSign(text, from, to);
+        int point = JsonBytes.afterDigits(text, start, to);
         boolean hasPoint = point < to && text[point] == '.';
-        end = hasPoint ? JsonBytes.behindDigits(text, point + 1, to) : point;
+        end = hasPoint ? JsonBytes.afterDigits(text, point + 1, to) : point;
         first = start;
         while (first < end && (text[first] == '0' || text[first] == '.')) {
             first++;
@@ -31,13 +31,13 @@ final class Decimal {
         return end - start > (hasPoint ? 1 : 0) && (end == to || readExponent(text, to));
     }
 
-    private static int behindSign(byte[] text, int at, int to) {
+    private static int afterSign(byte[] text, int at, int to) {
         return at < to && (text[at] == '-' || text[at] == '+') ? at + 1 : at;
     }
 
     private boolean readExponent(byte[] text, int to) {
-        int digits = behindSign(text, end + 1, to);
-        if ((text[end] != 'e' && text[end] != 'E') || digits == to || JsonBytes.behindDigits(text, digits, to) < to) {
+        int digits = afterSign(text, end + 1, to);
+        if ((text[end] != 'e' && text[end] != 'E') || digits == to || JsonBytes.afterDigits(text, digits, to) < to) {
             return false;
         }
         long exponent = 0;

@@ -27,26 +27,26 @@ final class JsonBytes {
     }
 
     /** The offset after the value that begins at {@code from}; above {@code from} unless that is {@code to}. */
-    static int behindValue(byte[] json, int from, int to) {
+    static int afterValue(byte[] json, int from, int to) {
         if (from >= to) {
             return to;
         }
         byte first = json[from];
         if (first == '"') {
-            return behindString(json, from + 1, to);
+            return afterString(json, from + 1, to);
         }
         if (first == '{' || first == '[') {
-            return behindNested(json, from, to);
+            return afterNested(json, from, to);
         }
         int at = from + 1;
         while (at < to && json[at] > ',' && json[at] != '}' && json[at] != ']') {
             at++;
         }
         // Only an exponent has a plus.
-        return at < to && json[at] == '+' ? behindDigits(json, at + 1, to) : at;
+        return at < to && json[at] == '+' ? afterDigits(json, at + 1, to) : at;
     }
 
-    static int behindDigits(byte[] bytes, int from, int to) {
+    static int afterDigits(byte[] bytes, int from, int to) {
         int at = from;
         while (at < to && bytes[at] >= '0' && bytes[at] <= '9') {
             at++;
@@ -55,7 +55,7 @@ final class JsonBytes {
     }
 
     /** The offset after the quote that ends a string. {@code from} lies in the string, outside of escapes. */
-    static int behindString(byte[] json, int from, int to) {
+    static int afterString(byte[] json, int from, int to) {
         int at = ByteScan.quoteOrBackslash(json, from, to);
         while (at < to && json[at] == '\\') {
             at = ByteScan.quoteOrBackslash(json, Math.min(to, at + 2), to);
@@ -63,13 +63,13 @@ final class JsonBytes {
         return Math.min(to, at + 1);
     }
 
-    private static int behindNested(byte[] json, int from, int to) {
+    private static int afterNested(byte[] json, int from, int to) {
         int depth = 0;
         int at = from;
         while (at < to) {
             byte b = json[at++];
             if (b == '"') {
-                at = behindString(json, at, to);
+                at = afterString(json, at, to);
             } else if (b == '{' || b == '[') {
                 depth++;
             } else if ((b == '}' || b == ']') && --depth == 0) {

@@ -64,7 +64,7 @@ final class Payload {
     }
 
     boolean has(PathTree path) {
-        Form seen = look();
+        Form seen = scan();
         return seen == Form.JSON ? starts[path.number] != MISSING : seen == Form.TEXT && path.number == 0;
     }
 
@@ -95,7 +95,7 @@ final class Payload {
         return path.number == 0 ? search.isIn(text(), scratch) : has(path) && search.isIn(at(path), scratch);
     }
 
-    private Form look() {
+    private Form scan() {
         if (form == Form.UNSEEN) {
             if (ContentType.isJson(type)) {
                 form = Form.JSON;
@@ -120,7 +120,7 @@ final class Payload {
         } else if (first == '[' && step.byIndex.length > 0) {
             end = elements(step, start);
         } else {
-            end = JsonBytes.behindValue(bytes, start, to);
+            end = JsonBytes.afterValue(bytes, start, to);
         }
         starts[step.number] = start < to ? start : MISSING;
         ends[step.number] = end;
@@ -138,12 +138,12 @@ final class Payload {
                 wanted = named(steps, json, at + 1, nameEnd);
                 behindName = nameEnd + 1;
             } else {
-                behindName = JsonBytes.behindString(json, nameEnd, to);
+                behindName = JsonBytes.afterString(json, nameEnd, to);
                 value.setJson(json, at, behindName);
                 wanted = named(steps, value.bytes, value.from, value.to);
             }
             at = JsonBytes.next(json, behindName, to);
-            at = JsonBytes.next(json, wanted == null ? JsonBytes.behindValue(json, at, to) : walk(wanted, at), to);
+            at = JsonBytes.next(json, wanted == null ? JsonBytes.afterValue(json, at, to) : walk(wanted, at), to);
         }
         return Math.min(to, at + 1);
     }
@@ -165,7 +165,7 @@ final class Payload {
         int first = JsonBytes.next(bytes, start + 1, to);
         int length = 0;
         for (int at = first; array.countsFromEnd && JsonBytes.isInside(bytes, at, to); length++) {
-            at = JsonBytes.next(bytes, JsonBytes.behindValue(bytes, at, to), to);
+            at = JsonBytes.next(bytes, JsonBytes.afterValue(bytes, at, to), to);
         }
         int at = first;
         for (int index = 0; JsonBytes.isInside(bytes, at, to); index++) {
@@ -175,7 +175,7 @@ final class Payload {
                     end = walk(step, at);
                 }
             }
-            at = JsonBytes.next(bytes, end > at ? end : JsonBytes.behindValue(bytes, at, to), to);
+            at = JsonBytes.next(bytes, end > at ? end : JsonBytes.afterValue(bytes, at, to), to);
         }
         return Math.min(to, at + 1);
     }

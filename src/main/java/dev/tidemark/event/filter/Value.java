@@ -157,7 +157,7 @@ final class Value {
         element = one;
         boolean found = false;
         for (int at = JsonBytes.next(bytes, from + 1, to); !found && JsonBytes.isInside(bytes, at, to); ) {
-            int end = JsonBytes.behindValue(bytes, at, to);
+            int end = JsonBytes.afterValue(bytes, at, to);
             one.setJson(bytes, at, end);
             found = one.compare(literal) == SAME;
             at = JsonBytes.next(bytes, end, to);

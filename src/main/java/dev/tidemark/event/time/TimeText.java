@@ -88,7 +88,7 @@ public final class TimeText {
     }
 
     /** A warning for a whole number that probably is something else than a Unix time, such as 20260131 or 20260131120000; else null. */
-    public static @Nullable String doubt(String text) {
+    public static @Nullable String warning(String text) {
         String trimmed = text.strip();
         if (!trimmed.matches("-\\d{1,13}|[1-9]\\d{3,8}|\\d{11,12}|\\d{14}|20[2-9]\\d(0[1-9]|1[0-2])[0-3]\\d[0-2]\\d")) {
             return null;

@@ -8,7 +8,7 @@ import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.group.Source;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Computes how long a group's events have been due, for its status and metrics. Time that an event waits on purpose
  * doesn't count. One event loop.
  */
-record Ages(Ledger ledger, Group group) {
-    private static final int LOOK_EVENTS = 2_000;
+record Ages(JournaledGroups ledger, Group group) {
+    private static final int SCAN_EVENTS = 2_000;
 
     private long wallMs() {
         return ledger.ports.clock().wallMs();
@@ -33,7 +33,7 @@ record Ages(Ledger ledger, Group group) {
         if (group.pending.isEmpty()) {
             return 0L;
         }
-        Kept first = group.pending.firstEntry().getValue();
+        TrackedEvent first = group.pending.firstEntry().getValue();
         if (first.dueMs == 0) {
             return sinceMs(first) == 0 ? null : Math.max(0, wallMs() - sinceMs(first));
         }
@@ -51,7 +51,7 @@ record Ages(Ledger ledger, Group group) {
     /**
      * Returns the time since which an event is due. If its id isn't a timestamp, the time of its last delivery is used.
      */
-    private long sinceMs(Kept kept) {
+    private long sinceMs(TrackedEvent kept) {
         if (kept.dueMs > 0) {
             return kept.dueMs;
         }
@@ -77,17 +77,19 @@ record Ages(Ledger ledger, Group group) {
     Future<Long> firstDueMs(Position next) {
         String path = group.settings.dueAt();
         if (group.settings.delayMs() > 0) {
-            group.sightings.note(group, Position.max(next, ledger.source.newest()), wallMs());
+            group.firstSeen.recordSeen(group, Position.max(next, ledger.source.newest()), wallMs());
         }
         if (path == null || !ledger.ports.memory().hasSpare()) {
-            return Future.succeededFuture(group.sightings.sinceMs(next) + group.settings.delayMs());
+            return Future.succeededFuture(group.firstSeen.sinceMs(next) + group.settings.delayMs());
         }
-        Source source = ledger.source;
+        GroupStream source = ledger.source;
         return ledger.withPage(
                         0,
                         false,
-                        room -> source.glance(source.id().generation().lastBelow(next))
-                                .compose(glance -> new Look(glance.scan(), KeyPath.parse(path), next.ms()).read()))
+                        room -> source.readWithoutWaking(
+                                        source.id().generation().lastBelow(next))
+                                .compose(glance ->
+                                        new DueTimeScan(glance.scan(), KeyPath.parse(path), next.ms()).read()))
                 .otherwise(next.ms());
     }
 
@@ -95,16 +97,16 @@ record Ages(Ledger ledger, Group group) {
      * Searches about one page of events for the earliest due time. Events after that page are assumed to be due since
      * their own time.
      */
-    private final class Look {
+    private final class DueTimeScan {
         private final Reads.Scan scan;
         private final KeyPath path;
         private final @Nullable Sieve sieve;
         private long reachedMs;
         private long dueMs = Long.MAX_VALUE;
-        private int eventsLeft = LOOK_EVENTS;
-        private long bytesLeft = Feed.PAGE_BYTES;
+        private int eventsLeft = SCAN_EVENTS;
+        private long bytesLeft = ReadAhead.PAGE_BYTES;
 
-        Look(Reads.Scan scan, KeyPath path, long fromMs) {
+        DueTimeScan(Reads.Scan scan, KeyPath path, long fromMs) {
             this.scan = scan;
             this.path = path;
             String filter = group.settings.filter();
@@ -122,7 +124,7 @@ record Ages(Ledger ledger, Group group) {
                     return Future.succeededFuture(Math.min(dueMs, reachedMs));
                 }
                 Promise<Long> rest = Promise.promise();
-                ledger.ports.loop().postInTurn(() -> read().onComplete(rest));
+                ledger.ports.loop().postSlice(() -> read().onComplete(rest));
                 return rest.future();
             });
         }

@@ -8,7 +8,7 @@ import dev.tidemark.event.settings.Units;
 import dev.tidemark.group.Claim;
 import dev.tidemark.group.Claimed;
 import dev.tidemark.group.Settle;
-import dev.tidemark.group.journal.Mark;
+import dev.tidemark.group.journal.DeliveryState;
 import dev.tidemark.runtime.Lease;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -20,11 +20,11 @@ import java.util.stream.Stream;
 /** Runs one {@link Claim}. The events are read first; then the claim is decided again, from the state of that moment. One event loop. */
 final class Claims {
 
-    private static final int LOOKS_EACH = 10;
+    private static final int CHECKS_EACH = 10;
 
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final Group group;
-    private final Verbs verbs;
+    private final PendingActions verbs;
     private final Claim claim;
 
     /** The first pending event that wasn't checked. */
@@ -33,7 +33,7 @@ final class Claims {
     /** The blanks that the claim drops although they aren't idle. */
     private Set<Position> freshBlanks = Set.of();
 
-    Claims(Ledger ledger, Group group, Verbs verbs, Claim claim) {
+    Claims(JournaledGroups ledger, Group group, PendingActions verbs, Claim claim) {
         this.ledger = ledger;
         this.group = group;
         this.verbs = verbs;
@@ -48,7 +48,7 @@ final class Claims {
     Future<Claimed> run(Lease handed) {
         verbs.admit(claim.consumer());
         if (claim.kind() == Claim.Kind.OWN) {
-            var unused = verbs.meet(claim.consumer());
+            var unused = verbs.touchConsumer(claim.consumer());
         }
         List<Position> fresh = freshOnTheWay();
         return fresh.isEmpty()
@@ -62,7 +62,7 @@ final class Claims {
     private Future<Claimed> read(Lease handed) {
         List<Position> ids = candidates();
         return ledger.withPage(0, false, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
-                .compose(found -> ledger.has(group) ? ledger.answer(decide(ids, found, handed)) : absent());
+                .compose(found -> ledger.has(group) ? ledger.afterStored(decide(ids, found, handed)) : absent());
     }
 
     private Future<Claimed> absent() {
@@ -81,13 +81,13 @@ final class Claims {
         }
         Stream<Position> ids = isListed()
                 ? claim.ids().stream()
-                : group.pending.tailMap(claim.from(), true).keySet().stream().limit((long) LOOKS_EACH * claim.max());
+                : group.pending.tailMap(claim.from(), true).keySet().stream().limit((long) CHECKS_EACH * claim.max());
         return ids.filter(id -> mayDrop(id) && !qualifies(id)).toList();
     }
 
     private boolean mayDrop(Position blank) {
-        Kept kept = group.pending.get(blank);
-        return kept != null && (claim.kind() == Claim.Kind.OWN ? qualifies(kept) : group.mayHand(kept));
+        TrackedEvent kept = group.pending.get(blank);
+        return kept != null && (claim.kind() == Claim.Kind.OWN ? qualifies(kept) : group.mayDeliver(kept));
     }
 
     private boolean isListed() {
@@ -105,9 +105,9 @@ final class Claims {
      */
     private List<Position> candidates() {
         List<Position> ids = new ArrayList<>();
-        List<Kept> usedUp = new ArrayList<>();
+        List<TrackedEvent> usedUp = new ArrayList<>();
         int room = isListed() ? Integer.MAX_VALUE : claim.max();
-        long looksLeft = claim.kind() == Claim.Kind.ANY ? (long) LOOKS_EACH * claim.max() : Long.MAX_VALUE;
+        long looksLeft = claim.kind() == Claim.Kind.ANY ? (long) CHECKS_EACH * claim.max() : Long.MAX_VALUE;
         for (Position id : isListed()
                 ? claim.ids()
                 : group.pending.tailMap(claim.from(), true).keySet()) {
@@ -119,7 +119,7 @@ final class Claims {
             if (!isBlank && !qualifies(id)) {
                 continue;
             }
-            Kept limited = isLimited() && !isBlank ? group.pending.get(id) : null;
+            TrackedEvent limited = isLimited() && !isBlank ? group.pending.get(id) : null;
             boolean alone = limited != null && group.goesAlone(limited);
             if (limited != null && group.isUsedUp(limited)) {
                 usedUp.add(limited);
@@ -131,17 +131,17 @@ final class Claims {
                 room = alone ? 0 : room - 1;
             }
         }
-        usedUp.forEach(verbs::bury);
+        usedUp.forEach(verbs::markDead);
         return ids;
     }
 
     private boolean qualifies(Position id) {
-        Kept kept = group.pending.get(id);
+        TrackedEvent kept = group.pending.get(id);
         return kept == null
                 ? claim.kind() == Claim.Kind.FORCED
                         && !group.settings.paused()
-                        && !group.keeps(id)
-                        && group.roomToKeep() > 0
+                        && !group.tracks(id)
+                        && group.roomToTrack() > 0
                         && !id.equals(ledger.source.finish())
                 : qualifies(kept);
     }
@@ -150,12 +150,12 @@ final class Claims {
      * True if a pause forbids claiming the event. In a paused group, a consumer can only claim events that it already
      * holds.
      */
-    private boolean isBarredByPause(Kept kept) {
+    private boolean isBarredByPause(TrackedEvent kept) {
         return group.settings.paused() && (claim.kind() == Claim.Kind.ANY || !kept.isHeldBy(claim.consumer()));
     }
 
-    private boolean qualifies(Kept kept) {
-        if (!group.mayHand(kept) || isBarredByPause(kept)) {
+    private boolean qualifies(TrackedEvent kept) {
+        if (!group.mayDeliver(kept) || isBarredByPause(kept)) {
             return false;
         }
         return claim.kind() == Claim.Kind.OWN
@@ -176,10 +176,10 @@ final class Claims {
         Set<Position> blanks = new TreeSet<>();
         for (Position id : ids) {
             Slice event = found.events.get(id);
-            if (event != null && claim.dropsBlanks() && Feed.isBlank(event, 0)) {
+            if (event != null && claim.dropsBlanks() && ReadAhead.isBlank(event, 0)) {
                 blanks.add(id);
             } else if (event != null && qualifies(id)) {
-                hand(id, givenMs);
+                assign(id, givenMs);
                 events.add(event);
             } else if (event == null && !found.gone.containsKey(id)) {
                 next = next.equals(Position.ZERO) ? id : Position.min(next, id);
@@ -187,7 +187,7 @@ final class Claims {
         }
         List<Position> gone = claim.kind() == Claim.Kind.OWN
                 ? found.gone.keySet().stream().filter(this::qualifies).toList()
-                : verbs.miss(found.gone.keySet());
+                : verbs.countMissed(found.gone.keySet());
         handed.hold(Pinned.bytes(events));
         return new Claimed(
                 events,
@@ -207,14 +207,14 @@ final class Claims {
         return ids;
     }
 
-    private void hand(Position id, long givenMs) {
-        var unused = verbs.meet(claim.consumer());
-        Kept kept = group.pending.get(id);
+    private void assign(Position id, long givenMs) {
+        var unused = verbs.touchConsumer(claim.consumer());
+        TrackedEvent kept = group.pending.get(id);
         Long wanted = claim.deliveries();
         long before = kept == null ? 1 : kept.mark.deliveries();
         long deliveries = wanted != null ? wanted : claim.counts() && before < Long.MAX_VALUE ? before + 1 : before;
         if (kept == null) {
-            verbs.force(id, Mark.held(claim.consumer(), deliveries, givenMs, 0));
+            verbs.force(id, DeliveryState.held(claim.consumer(), deliveries, givenMs, 0));
         } else {
             verbs.mark(kept, kept.mark.heldBy(claim.consumer(), deliveries, givenMs, 0));
         }

@@ -7,24 +7,24 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.journal.Change;
-import dev.tidemark.group.journal.Mark;
+import dev.tidemark.group.journal.DeliveryState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
 /**
  * The {@link Search} of a group with {@code due_at}. Every passed event begins as scheduled, so one {@code Change.Hold}
- * covers them all, in the same journal record as the new position. {@link Verbs#wake} then makes events due or dead.
+ * covers them all, in the same journal record as the new position. {@link PendingActions#makeScheduledDue} then makes events due or dead.
  * One event loop.
  */
 final class DueSearch implements Search {
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final Group group;
-    private final Verbs verbs;
-    private final WaitingCopies copies;
+    private final PendingActions verbs;
+    private final WaitingEventCache copies;
     private final KeyPath path;
 
-    DueSearch(Ledger ledger, Group group, Verbs verbs, WaitingCopies copies) {
+    DueSearch(JournaledGroups ledger, Group group, PendingActions verbs, WaitingEventCache copies) {
         this.ledger = ledger;
         this.group = group;
         this.verbs = verbs;
@@ -33,20 +33,20 @@ final class DueSearch implements Search {
     }
 
     @Override
-    public boolean advance(Feed feed, Take take, List<Gap> gaps) {
-        verbs.wake();
+    public boolean advance(ReadAhead feed, Take take, List<Gap> gaps) {
+        verbs.makeScheduledDue();
         Step step = new Step(Offer.of(group, take), take);
         if (step.wantsMore() && feed.hasNews()) {
-            Feed.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            verbs.pass(passed, new Change.Hold(Mark.SCHEDULED, step.ids, List.of(), step.times), false);
-            verbs.wake();
+            ReadAhead.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            verbs.pass(passed, new Change.SetState(DeliveryState.SCHEDULED, step.ids, List.of(), step.times), false);
+            verbs.makeScheduledDue();
             gaps.addAll(passed.gaps);
         }
         return step.wantsMore() && !feed.hasNews();
     }
 
     /** Selects and collects the events that one call passes. */
-    private final class Step implements Feed.Gate {
+    private final class Step implements ReadAhead.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
         private final long wallMs = ledger.ports.clock().wallMs();
@@ -79,14 +79,14 @@ final class DueSearch implements Search {
             group.keyless += value == null ? 1 : 0;
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);
-            group.oddTimes.note(ledger, id, dueMs);
+            group.suspiciousTimes.check(ledger, id, dueMs);
             if (dueMs >= 0 && dueMs <= wallMs) {
                 dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
                 dueWanted--;
                 bytesWanted -= chunk.jsonLength(index);
                 copies.add(id, new Slice(chunk, index, index + 1));
             }
-            room -= group.keeps(id) ? 0 : 1;
+            room -= group.tracks(id) ? 0 : 1;
             ids.add(id);
             times.add(dueMs);
             return true;

@@ -16,7 +16,7 @@ final class EarlyRemoval {
      *
      * @param next the first event above the group's position; null if there is none
      */
-    static String of(Ledger ledger, Group group, @Nullable Position next) {
+    static String of(JournaledGroups ledger, Group group, @Nullable Position next) {
         StreamSettings stream = ledger.source.settings();
         long delayMs = group.settings.delayMs();
         for (Setting limit : List.of(Setting.EVENT_MAX_AGE, Setting.ARCHIVE_MAX_AGE)) {

@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
 final class ErasedJobs {
     private static final int IDS_AT_ONCE = 100;
 
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final Group group;
-    private final Verbs verbs;
+    private final PendingActions verbs;
     private long erasures;
 
     /** The last id that the current round has read; null between rounds. */
     private @Nullable Position reached;
 
-    ErasedJobs(Ledger ledger, Group group, Verbs verbs) {
+    ErasedJobs(JournaledGroups ledger, Group group, PendingActions verbs) {
         this.ledger = ledger;
         this.group = group;
         this.verbs = verbs;
@@ -49,11 +49,11 @@ final class ErasedJobs {
         }
         if (reached == null) {
             erasures = ledger.source.erasures();
-            group.soughtThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
+            group.erasureCheckedThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
             group.mayBeErased.clear();
         }
         List<Position> ids = group.pending.tailMap(reached == null ? Position.ZERO : reached, false).values().stream()
-                .filter(Kept::isScheduled)
+                .filter(TrackedEvent::isScheduled)
                 .limit(IDS_AT_ONCE)
                 .map(kept -> kept.id)
                 .toList();
@@ -67,11 +67,11 @@ final class ErasedJobs {
      * Reads these events, and ends the wait of erased and missing ones. Returns how many of the first ids were checked.
      */
     private Future<Integer> check(List<Position> ids, Lease room) {
-        return Fetch.of(ledger, ids, Feed.PAGE_BYTES, room)
+        return Fetch.of(ledger, ids, ReadAhead.PAGE_BYTES, room)
                 .map(found -> {
                     found.gone.keySet().forEach(this::bringForward);
                     found.events.values().stream()
-                            .filter(event -> Feed.isBlank(event, 0))
+                            .filter(event -> ReadAhead.isBlank(event, 0))
                             .forEach(event -> bringForward(event.first()));
                     return found.events.size() + found.gone.size();
                 })
@@ -79,10 +79,10 @@ final class ErasedJobs {
     }
 
     private void bringForward(Position id) {
-        Kept kept = group.pending.get(id);
+        TrackedEvent kept = group.pending.get(id);
         if (kept != null && kept.isScheduled() && ledger.has(group)) {
             verbs.bringForward(kept);
-            verbs.wake();
+            verbs.makeScheduledDue();
         }
     }
 }

@@ -4,7 +4,7 @@ import dev.tidemark.event.chunk.Pinned;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.group.Source;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.runtime.ClientMemory;
@@ -39,7 +39,7 @@ final class Fetch {
     /** The ids of the blanks that were found. They are collected even if no events are kept. */
     private final Set<Position> blanks = new TreeSet<>();
 
-    private final Source source;
+    private final GroupStream source;
     private final EventLoop loop;
     private final NavigableSet<Position> wanted;
     private final Promise<Fetch> done = Promise.promise();
@@ -50,7 +50,7 @@ final class Fetch {
     private long bytesLeft;
     private boolean quiet;
 
-    private Fetch(Ledger ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
+    private Fetch(JournaledGroups ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
         source = ledger.source;
         loop = ledger.ports.loop();
         memory = ledger.ports.memory();
@@ -65,24 +65,24 @@ final class Fetch {
      *
      * @param room a lease that has the size of a page, and grows with the events
      */
-    static Future<Fetch> of(Ledger ledger, Collection<Position> ids, long bytesMax, Lease room) {
+    static Future<Fetch> of(JournaledGroups ledger, Collection<Position> ids, long bytesMax, Lease room) {
         return new Fetch(ledger, ids, bytesMax, room).run();
     }
 
     /** Like {@link #of}, but reads at most a page's worth of bytes, and leaves an idle stream idle. */
-    static Future<Fetch> quietly(Ledger ledger, Collection<Position> ids, Lease room) {
-        Fetch fetch = new Fetch(ledger, ids, Feed.PAGE_BYTES, room);
+    static Future<Fetch> quietly(JournaledGroups ledger, Collection<Position> ids, Lease room) {
+        Fetch fetch = new Fetch(ledger, ids, ReadAhead.PAGE_BYTES, room);
         fetch.quiet = true;
         return fetch.run();
     }
 
     /** Finds the ids that the stream doesn't have. */
-    static Future<Set<Position>> goneAmong(Ledger ledger, Collection<Position> ids) {
+    static Future<Set<Position>> goneAmong(JournaledGroups ledger, Collection<Position> ids) {
         return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
     }
 
     /** Finds the ids whose events are erased. */
-    static Future<Set<Position>> blanksAmong(Ledger ledger, Collection<Position> ids) {
+    static Future<Set<Position>> blanksAmong(JournaledGroups ledger, Collection<Position> ids) {
         return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.blanks);
     }
 
@@ -93,7 +93,7 @@ final class Fetch {
 
     /** Keeps the found events, compacted so that they don't hold the rest of their page in memory. */
     private void keep(List<Slice> found) {
-        found.stream().filter(event -> Feed.isBlank(event, 0)).forEach(blank -> blanks.add(blank.first()));
+        found.stream().filter(event -> ReadAhead.isBlank(event, 0)).forEach(blank -> blanks.add(blank.first()));
         if (room != null) {
             List<Slice> kept = Pinned.compact(found);
             kept.forEach(event -> events.put(event.first(), event));
@@ -106,13 +106,13 @@ final class Fetch {
             done.complete(this);
         } else {
             Position before = source.id().generation().lastBelow(wanted.first());
-            (quiet ? source.glance(before).map(Reads.Glance::scan) : source.above(before))
+            (quiet ? source.readWithoutWaking(before).map(Reads.Glance::scan) : source.above(before))
                     .onComplete(this::next, done::fail);
         }
     }
 
     private void next(Reads.Scan scan) {
-        Pages.next(source, scan, Math.max(PAGE_EVENTS_MIN, wanted.size()), Feed.PAGE_BYTES)
+        Pages.next(source, scan, Math.max(PAGE_EVENTS_MIN, wanted.size()), ReadAhead.PAGE_BYTES)
                 .onComplete(page -> read(scan, page), done::fail);
     }
 
@@ -143,12 +143,12 @@ final class Fetch {
             if (wanted.isEmpty()) {
                 seek();
             } else {
-                loop.postInTurn(this::seek);
+                loop.postSlice(this::seek);
             }
         } else if (page.end() || !page.complete()) {
-            done.fail(Pages.away(source));
+            done.fail(Pages.unreachable(source));
         } else {
-            loop.postInTurn(() -> next(scan));
+            loop.postSlice(() -> next(scan));
         }
     }
 

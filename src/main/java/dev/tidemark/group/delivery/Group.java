@@ -8,12 +8,12 @@ import dev.tidemark.event.settings.Units;
 import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.GroupPorts;
 import dev.tidemark.group.GroupSettings;
-import dev.tidemark.group.Source;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.group.State;
 import dev.tidemark.group.Tally;
 import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.DeliveryState;
 import dev.tidemark.group.journal.KnownGap;
-import dev.tidemark.group.journal.Mark;
 import dev.tidemark.group.journal.RecordPacker;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -42,29 +42,29 @@ final class Group {
     GroupSettings settings = GroupSettings.DEFAULT;
     Position position = Position.ZERO;
 
-    /** See {@link Change.Place}. */
+    /** See {@link Change.SetPosition}. */
     long ordinal = -1;
 
     boolean reset;
-    List<KnownGap> known = List.of();
+    List<KnownGap> knownGaps = List.of();
     Tally tally = Tally.NONE;
 
-    final NavigableMap<Position, Kept> pending = new TreeMap<>();
-    final NavigableMap<Position, Kept> dead = new TreeMap<>();
-    final Map<String, Holder> consumers = new LinkedHashMap<>();
+    final NavigableMap<Position, TrackedEvent> pending = new TreeMap<>();
+    final NavigableMap<Position, TrackedEvent> dead = new TreeMap<>();
+    final Map<String, ConsumerState> consumers = new LinkedHashMap<>();
 
     // Each pending event is in one of these four sets, unless it waits for its key.
 
     /** Sorted by the end of {@code ack_wait}. */
-    final Set<Kept> held = new LinkedHashSet<>();
+    final Set<TrackedEvent> held = new LinkedHashSet<>();
 
-    final NavigableSet<Kept> delayed =
-            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
-    final NavigableSet<Kept> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
+    final NavigableSet<TrackedEvent> delayed = new TreeSet<>(
+            Comparator.<TrackedEvent>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
+    final NavigableSet<TrackedEvent> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
 
     /** Sorted by due time. */
-    final NavigableSet<Kept> scheduled =
-            new TreeSet<>(Comparator.<Kept>comparingLong(kept -> kept.dueMs).thenComparing(kept -> kept.id));
+    final NavigableSet<TrackedEvent> scheduled = new TreeSet<>(
+            Comparator.<TrackedEvent>comparingLong(kept -> kept.dueMs).thenComparing(kept -> kept.id));
 
     /** Null unless the group has {@code order_key}. */
     @Nullable
@@ -85,20 +85,20 @@ final class Group {
     /** True if an event with a key or due time was seen since the load. */
     boolean hasSeenKey;
 
-    final OddTimes oddTimes = new OddTimes();
-    final Sightings sightings = new Sightings();
+    final SuspiciousDueTimes suspiciousTimes = new SuspiciousDueTimes();
+    final FirstSeenTimes firstSeen = new FirstSeenTimes();
 
-    /** True if the {@link Feed} must be read again, because an event above the position was postponed or became due. */
+    /** True if the {@link ReadAhead} must be read again, because an event above the position was postponed or became due. */
     boolean outdatesFeed;
 
     /**
      * The highest pending id when {@link ErasedJobs} began its last round. That round skips events that aren't
      * postponed yet.
      */
-    Position soughtThrough = Position.ZERO;
+    Position erasureCheckedThrough = Position.ZERO;
 
     /**
-     * Events up to {@link #soughtThrough} that were postponed after that round began, and so still need their check.
+     * Events up to {@link #erasureCheckedThrough} that were postponed after that round began, and so still need their check.
      */
     final NavigableSet<Position> mayBeErased = new TreeSet<>();
 
@@ -109,7 +109,7 @@ final class Group {
      * The position after which lost journal records may have delivered events; null if the replay found no such loss.
      */
     @Nullable
-    Position doubted;
+    Position replayFrom;
 
     /** Heap of the {@link #consumers}. */
     long consumerBytes;
@@ -126,24 +126,24 @@ final class Group {
         this.ports = ports;
     }
 
-    int keptCount() {
+    int trackedCount() {
         return pending.size() + dead.size();
     }
 
     /** Heap of the pending and dead events. */
-    long keptBytes() {
-        return (long) GroupLimits.KEPT_BYTES * keptCount()
+    long trackedBytes() {
+        return (long) GroupLimits.TRACKED_BYTES * trackedCount()
                 + failureBytes
                 + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
     }
 
     /** Builds the change that sets an event's mark, and keeps its key and due time. */
-    Change.Hold hold(Kept kept, Mark mark) {
+    Change.SetState hold(TrackedEvent kept, DeliveryState mark) {
         return hold(kept, mark, kept.dueMs);
     }
 
-    Change.Hold hold(Kept kept, Mark mark, long dueMs) {
-        return new Change.Hold(
+    Change.SetState hold(TrackedEvent kept, DeliveryState mark, long dueMs) {
+        return new Change.SetState(
                 mark,
                 List.of(kept.id),
                 keys == null ? List.of() : List.of(kept.key),
@@ -159,13 +159,13 @@ final class Group {
 
     /** The postponed event for which an ordered group waits; null if there is none. */
     @Nullable
-    Kept awaited() {
+    TrackedEvent awaited() {
         if (!settings.ordered() || scheduled.isEmpty()) {
             return null;
         }
         if (firstScheduled == null) {
             firstScheduled = pending.values().stream()
-                    .filter(Kept::isScheduled)
+                    .filter(TrackedEvent::isScheduled)
                     .findFirst()
                     .orElseThrow()
                     .id;
@@ -174,15 +174,15 @@ final class Group {
     }
 
     /** True if an event of an ordered group waits for an earlier one that is postponed. */
-    boolean followsPostponed(Kept kept) {
-        Kept awaited = awaited();
+    boolean followsPostponed(TrackedEvent kept) {
+        TrackedEvent awaited = awaited();
         return awaited != null && kept.id.isAfter(awaited.id);
     }
 
     /**
      * False if a pending event can't go to a consumer now, because it is scheduled or must wait for an earlier event.
      */
-    boolean mayHand(Kept kept) {
+    boolean mayDeliver(TrackedEvent kept) {
         if (kept.isScheduled() || followsPostponed(kept)) {
             return false;
         }
@@ -227,7 +227,7 @@ final class Group {
     /** Number of events that may be added to the scheduled ones. */
     int roomToSchedule() {
         return Math.min(
-                roomToKeep(),
+                roomToTrack(),
                 isServerCrowded() ? Math.max(0, settings.pendingMax() - pending.size()) : Integer.MAX_VALUE);
     }
 
@@ -241,7 +241,7 @@ final class Group {
      * max_pending}, so that other groups have room.
      */
     boolean isServerCrowded() {
-        return ports.kept() > GroupLimits.PROCESS_KEPT_MAX / 4 * 3;
+        return ports.trackedEvents() > GroupLimits.PROCESS_TRACKED_MAX / 4 * 3;
     }
 
     /** True if a group with keys was moved back, and has pending events above its position. */
@@ -249,12 +249,12 @@ final class Group {
         return above > 0;
     }
 
-    boolean keeps(Position id) {
+    boolean tracks(Position id) {
         return pending.containsKey(id) || dead.containsKey(id);
     }
 
     /** True if the event has reached {@code max_deliveries}, and may not be delivered again. */
-    boolean isUsedUp(Kept kept) {
+    boolean isUsedUp(TrackedEvent kept) {
         return settings.deliveriesMax() != Units.NONE && kept.mark.deliveries() >= settings.deliveriesMax();
     }
 
@@ -262,19 +262,19 @@ final class Group {
      * True if the event has failed so often that its next delivery has no other event. So one bad event doesn't make
      * dead letters of its whole batch.
      */
-    boolean goesAlone(Kept kept) {
+    boolean goesAlone(TrackedEvent kept) {
         return kept.mark.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
     }
 
     void apply(Change change) {
-        if (change instanceof Change.Hold hold) {
-            keep(hold);
+        if (change instanceof Change.SetState hold) {
+            track(hold);
         } else if (change instanceof Change.Forget forget) {
             forget.ids().forEach(this::remove);
-        } else if (change instanceof Change.Place place) {
-            place(place);
-        } else if (change instanceof Change.Know know) {
-            known = know.gaps();
+        } else if (change instanceof Change.SetPosition place) {
+            setPosition(place);
+        } else if (change instanceof Change.SetKnownGaps know) {
+            knownGaps = know.gaps();
         } else if (change instanceof Change.Count count) {
             tally = count.tally();
         } else if (change instanceof Change.Define define) {
@@ -285,7 +285,7 @@ final class Group {
         } else if (change instanceof Change.Join join) {
             holder(join.consumer()).seenMs = ports.nowMs();
         } else if (change instanceof Change.Leave leave) {
-            Holder holder = consumers.get(leave.consumer());
+            ConsumerState holder = consumers.get(leave.consumer());
             if (holder != null && holder.pending == 0) {
                 consumers.remove(leave.consumer());
                 consumerBytes -= GroupLimits.consumerBytes(leave.consumer());
@@ -293,11 +293,11 @@ final class Group {
         }
     }
 
-    private void place(Change.Place place) {
+    private void setPosition(Change.SetPosition place) {
         Position from = place.from();
         if (from != null && !from.equals(position)) {
             Position safe = Position.min(from, position);
-            doubted = doubted == null ? safe : Position.min(doubted, safe);
+            replayFrom = replayFrom == null ? safe : Position.min(replayFrom, safe);
         }
         if (keys != null) {
             Position to = place.position();
@@ -307,30 +307,31 @@ final class Group {
                     .forEach(kept -> countAbove(kept, step));
         }
         position = place.position();
-        if (!known.isEmpty()) {
-            known = known.stream().filter(gap -> gap.to().isAfter(position)).toList();
+        if (!knownGaps.isEmpty()) {
+            knownGaps =
+                    knownGaps.stream().filter(gap -> gap.to().isAfter(position)).toList();
         }
         ordinal = place.ordinal();
         reset = place.reset();
     }
 
-    private void countAbove(Kept kept, int step) {
+    private void countAbove(TrackedEvent kept, int step) {
         above += step;
         scheduledAbove += kept.isScheduled() ? step : 0;
     }
 
-    private Holder holder(String consumer) {
-        Holder holder = consumers.get(consumer);
+    private ConsumerState holder(String consumer) {
+        ConsumerState holder = consumers.get(consumer);
         if (holder == null) {
-            holder = new Holder(ports.nowMs());
+            holder = new ConsumerState(ports.nowMs());
             consumers.put(consumer, holder);
             consumerBytes += GroupLimits.consumerBytes(consumer);
         }
         return holder;
     }
 
-    private void keep(Change.Hold hold) {
-        Mark mark = hold.mark();
+    private void track(Change.SetState hold) {
+        DeliveryState mark = hold.mark();
         long leftMs = mark.state() == State.DELAYED
                 ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
@@ -340,7 +341,7 @@ final class Group {
         for (int i = 0; i < hold.ids().size(); i++) {
             Position id = hold.ids().get(i);
             long dueMs = times.isEmpty() ? 0 : times.get(i);
-            Kept kept = new Kept(
+            TrackedEvent kept = new TrackedEvent(
                     id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), dueMs, mark);
             failureBytes += failureBytes(kept);
             kept.atMs = atMs;
@@ -360,20 +361,20 @@ final class Group {
         failureBytes -= failureBytes(dead.remove(id));
     }
 
-    private static long failureBytes(@Nullable Kept kept) {
+    private static long failureBytes(@Nullable TrackedEvent kept) {
         return kept == null || kept.mark.failure().isEmpty()
                 ? 0
                 : 40 + 2L * kept.mark.failure().length();
     }
 
-    private void link(Kept kept) {
+    private void link(TrackedEvent kept) {
         if (!kept.isWaiting()) {
-            Holder holder = holder(kept.mark.consumer());
+            ConsumerState holder = holder(kept.mark.consumer());
             holder.pending++;
             holder.held += kept.mark.state() == State.HELD ? 1 : 0;
-            holder.noteTicket(kept.mark.ticket());
+            holder.recordTicket(kept.mark.ticket());
         }
-        Set<Kept> queue = queue(kept);
+        Set<TrackedEvent> queue = queue(kept);
         if (queue != null) {
             queue.add(kept);
         }
@@ -384,18 +385,18 @@ final class Group {
         }
     }
 
-    private void unlink(@Nullable Kept kept) {
+    private void unlink(@Nullable TrackedEvent kept) {
         if (kept == null) {
             return;
         }
         failureBytes -= failureBytes(kept);
         if (!kept.isWaiting()) {
-            Holder holder = holder(kept.mark.consumer());
+            ConsumerState holder = holder(kept.mark.consumer());
             holder.pending--;
             holder.held -= kept.mark.state() == State.HELD ? 1 : 0;
             holder.holdsAlone &= holder.held > 0;
         }
-        Set<Kept> queue = queue(kept);
+        Set<TrackedEvent> queue = queue(kept);
         if (queue != null) {
             queue.remove(kept);
         }
@@ -407,7 +408,7 @@ final class Group {
     }
 
     /** Returns the set for the event's state; null if {@link #keys} decides when the event is due. */
-    private @Nullable Set<Kept> queue(Kept kept) {
+    private @Nullable Set<TrackedEvent> queue(TrackedEvent kept) {
         return switch (kept.mark.state()) {
             case HELD -> held;
             case DELAYED -> delayed;
@@ -419,7 +420,7 @@ final class Group {
     // ---- changes that aren't stored
 
     /** Restarts {@code ack_wait} for a held event. */
-    void extend(Kept kept) {
+    void extend(TrackedEvent kept) {
         held.remove(kept);
         kept.atMs = ports.nowMs();
         held.add(kept);
@@ -429,7 +430,7 @@ final class Group {
     void endDelays() {
         long nowMs = ports.nowMs();
         while (!delayed.isEmpty() && delayed.first().atMs <= nowMs) {
-            Kept kept = delayed.first();
+            TrackedEvent kept = delayed.first();
             delayed.remove(kept);
             kept.mark = kept.mark.due();
             if (keys == null) {
@@ -443,7 +444,7 @@ final class Group {
     // ---- views
 
     /** The time at which an event is due, monotonic milliseconds; {@link Long#MAX_VALUE} for never. */
-    long dueAtMs(Kept kept) {
+    long dueAtMs(TrackedEvent kept) {
         return switch (kept.mark.state()) {
             case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
             case DELAYED, DUE -> kept.atMs;
@@ -460,17 +461,18 @@ final class Group {
     }
 
     /** True if the group has passed the finish of its stream, and nothing is pending. */
-    boolean hasFinished(Source source) {
+    boolean hasFinished(GroupStream source) {
         Position finish = source.finish();
         return finish != null && pending.isEmpty() && !position.isBefore(finish);
     }
 
     /** Number of events that may be added to the pending and dead ones. */
-    int roomToKeep() {
-        long left = GroupLimits.PROCESS_KEPT_MAX - ports.kept();
+    int roomToTrack() {
+        long left = GroupLimits.PROCESS_TRACKED_MAX - ports.trackedEvents();
         long share = Math.max(
-                left - GroupLimits.PROCESS_KEPT_RESERVE, Math.min(left, GroupLimits.KEPT_IN_RESERVE - keptCount()));
-        return (int) Math.max(0, Math.min(GroupLimits.KEPT_MAX - keptCount(), share));
+                left - GroupLimits.PROCESS_TRACKED_RESERVE,
+                Math.min(left, GroupLimits.TRACKED_IN_RESERVE - trackedCount()));
+        return (int) Math.max(0, Math.min(GroupLimits.TRACKED_MAX - trackedCount(), share));
     }
 
     /** Returns the gap of a lost pending event that stops the group; null if there is none. */
@@ -480,11 +482,11 @@ final class Group {
     }
 
     /** Adds the changes that rebuild this state, for a snapshot. */
-    void describe(RecordPacker to) {
+    void writeSnapshot(RecordPacker to) {
         to.add(name, new Change.Define(settings));
-        to.add(name, new Change.Place(null, position, ordinal, reset));
-        if (!known.isEmpty()) {
-            to.add(name, new Change.Know(known));
+        to.add(name, new Change.SetPosition(null, position, ordinal, reset));
+        if (!knownGaps.isEmpty()) {
+            to.add(name, new Change.SetKnownGaps(knownGaps));
         }
         to.add(name, new Change.Count(tally));
         consumers.keySet().forEach(consumer -> to.add(name, new Change.Join(consumer)));

@@ -22,14 +22,14 @@ final class KeyQueues {
     static final int EVENT_BYTES = 190;
 
     private final Map<Long, Queue> queues = new HashMap<>();
-    private final Set<Kept> due;
+    private final Set<TrackedEvent> due;
     private int waiting;
 
     /** Number of queues that are postponed. */
     private int postponed;
 
     private static final class Queue {
-        final NavigableMap<Position, Kept> events = new TreeMap<>();
+        final NavigableMap<Position, TrackedEvent> events = new TreeMap<>();
 
         /** Number of held events; more than one only if a journal has lost records. */
         int held;
@@ -39,24 +39,24 @@ final class KeyQueues {
 
         /** This queue's event in the group's set of due events; null if there is none. */
         @Nullable
-        Kept offered;
+        TrackedEvent offered;
     }
 
     /** The first event of a key, and the number of its pending events. */
     record Backlog(Position first, int events) {}
 
     /** @param due the group's set of due events, to which each key's first event is added once it may be delivered */
-    KeyQueues(Set<Kept> due) {
+    KeyQueues(Set<TrackedEvent> due) {
         this.due = due;
     }
 
-    void add(Kept kept) {
+    void add(TrackedEvent kept) {
         Queue queue = queues.computeIfAbsent(kept.key, first -> new Queue());
         queue.events.put(kept.id, kept);
         count(queue, kept, 1);
     }
 
-    void remove(Kept kept) {
+    void remove(TrackedEvent kept) {
         Queue queue = queueOf(kept);
         queue.events.remove(kept.id);
         count(queue, kept, -1);
@@ -66,15 +66,15 @@ final class KeyQueues {
     }
 
     /** Reports that an event's delay is over. */
-    void delayEnded(Kept kept) {
+    void delayEnded(TrackedEvent kept) {
         offerFirst(queueOf(kept));
     }
 
-    private Queue queueOf(Kept kept) {
+    private Queue queueOf(TrackedEvent kept) {
         return Objects.requireNonNull(queues.get(kept.key));
     }
 
-    private void count(Queue queue, Kept kept, int step) {
+    private void count(Queue queue, TrackedEvent kept, int step) {
         queue.held += kept.mark.state() == State.HELD ? step : 0;
         waiting += kept.mark.state() == State.WAITING ? step : 0;
         postponed -= queue.isPostponed ? 1 : 0;
@@ -85,10 +85,10 @@ final class KeyQueues {
     }
 
     private void offerFirst(Queue queue) {
-        Kept first = queue.held > 0 || queue.events.isEmpty()
+        TrackedEvent first = queue.held > 0 || queue.events.isEmpty()
                 ? null
                 : queue.events.firstEntry().getValue();
-        Kept next = first == null || queue.isPostponed || first.mark.state() == State.DELAYED ? null : first;
+        TrackedEvent next = first == null || queue.isPostponed || first.mark.state() == State.DELAYED ? null : first;
         if (next == queue.offered) {
             return;
         }

@@ -8,7 +8,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.group.State;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.journal.Change;
-import dev.tidemark.group.journal.Mark;
+import dev.tidemark.group.journal.DeliveryState;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,12 +22,12 @@ import java.util.Set;
  */
 final class KeySearch implements Search {
     private final Group group;
-    private final Verbs verbs;
+    private final PendingActions verbs;
     private final KeyQueues queues;
     private final KeyPath path;
-    private final WaitingCopies copies;
+    private final WaitingEventCache copies;
 
-    KeySearch(Group group, Verbs verbs, WaitingCopies copies) {
+    KeySearch(Group group, PendingActions verbs, WaitingEventCache copies) {
         this.group = group;
         this.verbs = verbs;
         this.copies = copies;
@@ -36,27 +36,27 @@ final class KeySearch implements Search {
     }
 
     @Override
-    public boolean advance(Feed feed, Take take, List<Gap> gaps) {
+    public boolean advance(ReadAhead feed, Take take, List<Gap> gaps) {
         Offer offer = Offer.of(group, take);
         Step step = new Step(offer, take);
         if (offer.room() == 0 || step.isFull()) {
             return false;
         }
         if (feed.hasNews()) {
-            Feed.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            verbs.pass(passed, new Change.Hold(Mark.WAITING, step.ids, step.keys), false);
+            ReadAhead.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            verbs.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), false);
             gaps.addAll(passed.gaps);
         }
         return !feed.hasNews() && !step.isFull();
     }
 
     /** Selects and collects the events that one call passes. */
-    private final class Step implements Feed.Gate {
+    private final class Step implements ReadAhead.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> keys = new ArrayList<>();
         private final Set<Long> seen = new HashSet<>();
         private int roomToPass = group.roomToPass();
-        private int roomToKeep = group.roomToKeep();
+        private int roomToKeep = group.roomToTrack();
         private int roomForKeys = group.roomForKeys();
         private int eventsWanted;
         private long bytesWanted;
@@ -64,7 +64,7 @@ final class KeySearch implements Search {
         Step(Offer offer, Take take) {
             eventsWanted = Math.max(1, take.max()) - offer.due().size();
             bytesWanted = Math.max(1, take.bytesMax());
-            for (Kept kept : offer.due()) {
+            for (TrackedEvent kept : offer.due()) {
                 Slice copy = copies.find(kept.id);
                 bytesWanted -= copy == null ? 0 : copy.jsonBytes();
             }
@@ -95,7 +95,7 @@ final class KeySearch implements Search {
         }
 
         private boolean makesRoomFor(Position id) {
-            Kept again = group.hasPendingAbove() ? group.pending.get(id) : null;
+            TrackedEvent again = group.hasPendingAbove() ? group.pending.get(id) : null;
             roomToPass--;
 
             if (again != null) {

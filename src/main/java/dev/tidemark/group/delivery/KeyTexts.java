@@ -22,19 +22,19 @@ final class KeyTexts {
     private static final int IDS_AT_ONCE = 100;
     private static final long BYTES_MAX = 16 << 20;
 
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final KeyPath path;
     private final Map<Position, String> texts = new HashMap<>();
     private final Promise<Map<Position, String>> done = Promise.promise();
     private long bytes;
 
-    private KeyTexts(Ledger ledger, KeyPath path) {
+    private KeyTexts(JournaledGroups ledger, KeyPath path) {
         this.ledger = ledger;
         this.path = path;
     }
 
     /** Reads the keys of these events, whose ids must be sorted. Never fails. */
-    static Future<Map<Position, String>> of(Ledger ledger, Group group, List<Position> ids, long waitMs) {
+    static Future<Map<Position, String>> of(JournaledGroups ledger, Group group, List<Position> ids, long waitMs) {
         String path = group.settings.orderKey();
         if (path == null || ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
@@ -45,7 +45,7 @@ final class KeyTexts {
         return keys.done.future().andThen(ended -> cancel.run());
     }
 
-    static Future<PendingPage> addTo(PendingPage page, Ledger ledger, Group group) {
+    static Future<PendingPage> addTo(PendingPage page, JournaledGroups ledger, Group group) {
         return of(
                         ledger,
                         group,
@@ -72,7 +72,7 @@ final class KeyTexts {
                 .onSuccess(found -> {
                     found.events.forEach((id, event) -> note(id, event.chunk(), event.from()));
                     List<Position> rest = ids.subList(found.events.size() + found.gone.size(), ids.size());
-                    ledger.ports.loop().postInTurn(() -> read(rest));
+                    ledger.ports.loop().postSlice(() -> read(rest));
                 });
     }
 

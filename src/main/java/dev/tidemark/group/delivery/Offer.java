@@ -14,13 +14,13 @@ import java.util.List;
  * @param room most new events, not yet limited to the take's {@code max}. With keys, any value above 0 means that the
  *     position may advance
  */
-record Offer(List<Kept> due, boolean alone, int room) {
+record Offer(List<TrackedEvent> due, boolean alone, int room) {
 
     private static final Offer NOTHING = new Offer(List.of(), false, 0);
 
     static Offer of(Group group, Take take) {
         GroupSettings settings = group.settings;
-        Holder holder = group.consumers.get(take.consumer());
+        ConsumerState holder = group.consumers.get(take.consumer());
         int held = holder == null ? 0 : holder.held;
         if (settings.ordered() && (group.held.size() > held || !group.delayed.isEmpty())) {
             return NOTHING;
@@ -30,8 +30,8 @@ record Offer(List<Kept> due, boolean alone, int room) {
             return NOTHING;
         }
         int room = room(group, take);
-        List<Kept> due = new ArrayList<>();
-        for (Kept kept : group.due) {
+        List<TrackedEvent> due = new ArrayList<>();
+        for (TrackedEvent kept : group.due) {
             // After a move back, a due event above the position waits until the position reaches it. A group without
             // keys delivers it early if there is no room for new events, because the group would be stuck otherwise.
             if ((room > 0 || group.keys != null) && kept.id.isAfter(group.position)) {
@@ -64,12 +64,12 @@ record Offer(List<Kept> due, boolean alone, int room) {
             return GroupLimits.EVENTS_MAX;
         }
         if (group.keys != null) {
-            return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToKeep());
+            return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToTrack());
         }
         if (!group.settings.ordered()) {
             return Math.min(group.roomToWake(), group.roomToSchedule());
         }
         int later = group.pending.tailMap(group.position, false).size();
-        return Math.max(0, Math.min(group.settings.pendingMax() - group.pending.size() + later, group.roomToKeep()));
+        return Math.max(0, Math.min(group.settings.pendingMax() - group.pending.size() + later, group.roomToTrack()));
     }
 }

@@ -4,7 +4,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.group.Source;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import io.vertx.core.Future;
@@ -18,14 +18,14 @@ final class Pages {
     private Pages() {}
 
     /** Reads the next page. Fails if the stream was replaced by another one of the same name. */
-    static Future<ReadPage> next(Source source, Reads.Scan scan, int eventsMax, long bytesMax) {
+    static Future<ReadPage> next(GroupStream source, Reads.Scan scan, int eventsMax, long bytesMax) {
         return scan.next(eventsMax, bytesMax)
                 .compose(page -> page.cursor().generation().equals(source.id().generation())
                         ? Future.succeededFuture(page)
-                        : Future.failedFuture(away(source)));
+                        : Future.failedFuture(unreachable(source)));
     }
 
-    static Problem away(Source source) {
+    static Problem unreachable(GroupStream source) {
         return Problem.unavailable(
                 Problem.Stored.NO, "a part of stream '" + source.id().name() + "' is away now; try again");
     }
@@ -51,15 +51,15 @@ final class Pages {
         }
     }
 
-    static Future<First> first(Source source, Future<Reads.Scan> read) {
+    static Future<First> first(GroupStream source, Future<Reads.Scan> read) {
         return read.compose(scan -> first(source, scan, new ArrayList<>()));
     }
 
-    private static Future<First> first(Source source, Reads.Scan scan, List<Gap> gaps) {
+    private static Future<First> first(GroupStream source, Reads.Scan scan, List<Gap> gaps) {
         return next(source, scan, 1, Long.MAX_VALUE).compose(page -> {
-            page.gaps().forEach(part -> gaps.add(source.whole(part)));
+            page.gaps().forEach(part -> gaps.add(source.extendToLoss(part)));
             if (!page.complete()) {
-                return Future.failedFuture(away(source));
+                return Future.failedFuture(unreachable(source));
             }
             if (page.events().isEmpty()) {
                 return page.end()

@@ -10,17 +10,17 @@ import dev.tidemark.group.GroupLimits;
 import dev.tidemark.group.GroupPorts;
 import dev.tidemark.group.GroupSettings;
 import dev.tidemark.group.GroupStore;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.group.Groups;
 import dev.tidemark.group.JournalLog;
-import dev.tidemark.group.Notices;
 import dev.tidemark.group.PendingPage;
 import dev.tidemark.group.PendingQuery;
 import dev.tidemark.group.Release;
 import dev.tidemark.group.Settle;
-import dev.tidemark.group.Source;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
+import dev.tidemark.group.Warnings;
 import dev.tidemark.group.journal.JournalLoad;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.ClientMemory;
@@ -50,8 +50,8 @@ public final class ShardGroups implements Groups {
     private final GroupStore store;
     private final List<GroupPorts> lanes;
     private final CallerContext callers;
-    private final Notices notices;
-    private final Census census;
+    private final Warnings notices;
+    private final PendingPreload preload;
 
     /** Each entry is used only on the event loop of its stream. */
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
@@ -62,11 +62,11 @@ public final class ShardGroups implements Groups {
      */
     private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
 
-    public final RestingGroups resting;
+    public final UnloadedGroups unloaded;
 
     private volatile boolean stopped;
 
-    /** @param counts shared by all shards of the process; see {@link Census} */
+    /** @param counts shared by all shards of the process; see {@link PendingPreload} */
     public ShardGroups(
             GroupStore store,
             List<EventLoop> loops,
@@ -76,15 +76,15 @@ public final class ShardGroups implements Groups {
             Set<Supplier<Future<Void>>> counts) {
         this.store = store;
         this.callers = callers;
-        notices = new Notices(clock);
-        resting = new RestingGroups(clock);
+        notices = new Warnings(clock);
+        unloaded = new UnloadedGroups(clock);
         lanes = loops.stream()
                 .map(loop -> new GroupPorts(loop, clock, memory, notices))
                 .toList();
-        census = new Census(
+        preload = new PendingPreload(
                 counts,
                 store::withJournals,
-                stream -> look(stream, groups -> Future.succeededFuture(List.of())),
+                stream -> listWithoutUse(stream, groups -> Future.succeededFuture(List.of())),
                 lanes.get(0));
     }
 
@@ -102,22 +102,22 @@ public final class ShardGroups implements Groups {
 
     /** Reports that a stream or its journal may have been deleted, or that another stream may have its name. */
     public void changed(StreamName stream) {
-        resting.remove(stream);
+        unloaded.remove(stream);
         if (loaded.containsKey(stream)) {
             lane(stream).loop().post(() -> dropIfOutdated(stream));
         }
     }
 
     /** Drops the groups of idle streams from memory, unless they have pending events. The next call loads them again. */
-    public void rest() {
+    public void unloadIdle() {
         loaded.keySet().stream()
                 .filter(store::isIdle)
-                .forEach(stream -> lane(stream).loop().post(() -> rest(stream)));
+                .forEach(stream -> lane(stream).loop().post(() -> unloadIdle(stream)));
     }
 
-    private void rest(StreamName stream) {
+    private void unloadIdle(StreamName stream) {
         Future<StreamGroups> known = loaded.get(stream);
-        if (known == null || !known.succeeded() || !known.result().isAtRest()) {
+        if (known == null || !known.succeeded() || !known.result().canUnload()) {
             return;
         }
         StreamGroups groups = known.result();
@@ -125,10 +125,10 @@ public final class ShardGroups implements Groups {
         groups.list(true).onSuccess(figures -> {
             if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
                 groups.close(whyEnded(stream));
-                resting.add(stream, figures);
+                unloaded.add(stream, figures);
                 // Check again, because a stream that woke meanwhile found no entry to remove.
                 if (!store.isIdle(stream)) {
-                    resting.remove(stream);
+                    unloaded.remove(stream);
                 }
             }
         });
@@ -137,7 +137,7 @@ public final class ShardGroups implements Groups {
     /** Ends all running calls, and refuses new ones. */
     public void stop() {
         stopped = true;
-        census.end();
+        preload.end();
         loaded.keySet().forEach(this::changed);
     }
 
@@ -166,13 +166,13 @@ public final class ShardGroups implements Groups {
     }
 
     /** Runs a client's step on the stream's event loop. Steps of one caller keep their order. */
-    private <T> Future<T> onLoop(StreamName stream, Function<Source, Future<T>> step) {
+    private <T> Future<T> onLoop(StreamName stream, Function<GroupStream, Future<T>> step) {
         Promise<T> result = callers.promise();
         lane(stream)
                 .loop()
                 .post(() -> use(stream)
                         .onComplete(decided -> run(stream, step)
-                                .onComplete(result::complete, failure -> result.fail(certain(failure)))));
+                                .onComplete(result::complete, failure -> result.fail(notFoundIfOwner(failure)))));
         return result.future();
     }
 
@@ -187,7 +187,7 @@ public final class ShardGroups implements Groups {
         });
     }
 
-    private Throwable certain(Throwable failure) {
+    private Throwable notFoundIfOwner(Throwable failure) {
         return Problem.isNotFound(failure) ? Objects.requireNonNullElse(store.doubtOfOwner(), failure) : failure;
     }
 
@@ -213,9 +213,9 @@ public final class ShardGroups implements Groups {
         return decided.future();
     }
 
-    private <T> Future<T> run(StreamName stream, Function<Source, Future<T>> step) {
+    private <T> Future<T> run(StreamName stream, Function<GroupStream, Future<T>> step) {
         dropIfOutdated(stream);
-        Source source = stopped ? null : store.source(stream);
+        GroupStream source = stopped ? null : store.source(stream);
         return source == null
                 ? Future.failedFuture(whyEnded(stream))
                 : Future.succeededFuture(source).compose(step);
@@ -233,7 +233,7 @@ public final class ShardGroups implements Groups {
         return loaded.containsKey(stream) || store.journal(stream) != null;
     }
 
-    private Future<StreamGroups> load(Source source) {
+    private Future<StreamGroups> load(GroupStream source) {
         StreamName stream = source.id().name();
         Future<StreamGroups> known = loaded.get(stream);
         if (known != null) {
@@ -241,7 +241,7 @@ public final class ShardGroups implements Groups {
         }
         Promise<StreamGroups> load = Promise.promise();
         loaded.put(stream, load.future());
-        resting.remove(stream);
+        unloaded.remove(stream);
         GroupPorts ports = lane(stream);
         Consumer<Problem> failed = why -> {
             loaded.remove(stream, load.future());
@@ -255,7 +255,7 @@ public final class ShardGroups implements Groups {
                         .compose(found -> stopped || !source.exists() || !log.exists()
                                 ? Future.failedFuture(whyEnded(stream))
                                 : Future.succeededFuture(
-                                        new StreamGroups(new Ledger(source, log, found, ports, failed), log))))
+                                        new StreamGroups(new JournaledGroups(source, log, found, ports, failed), log))))
                 .onFailure(failure -> loaded.remove(stream))
                 .onComplete(load);
         return load.future();
@@ -266,7 +266,7 @@ public final class ShardGroups implements Groups {
         String text = "they can't be loaded: " + failure.getMessage();
         if (failure instanceof Problem problem && problem.kind() == Problem.Kind.DAMAGED) {
             text += "; restore a backup, or delete all groups of the stream and create them again";
-            notices.warn(subject, text, Notices.STATE_MS);
+            notices.warn(subject, text, Warnings.STATE_MS);
         }
         return Problem.unavailable(Problem.Stored.NO, subject + ": " + text).causedBy(failure);
     }
@@ -280,32 +280,33 @@ public final class ShardGroups implements Groups {
 
     /** Like {@link #list}, for an overview of many streams. Doesn't wake the stream. */
     public Future<List<GroupInfo>> glance(StreamName stream) {
-        return look(stream, StreamGroups::glance);
+        return listWithoutUse(stream, StreamGroups::glance);
     }
 
     /** Like {@link #list}, for metrics. Doesn't wake the stream, and doesn't wait for memory. */
     public Future<List<GroupInfo>> measure(StreamName stream) {
-        return look(stream, groups -> groups.list(true));
+        return listWithoutUse(stream, groups -> groups.list(true));
     }
 
     /** Lists a stream's groups without counting as a use of the stream. */
-    private Future<List<GroupInfo>> look(StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+    private Future<List<GroupInfo>> listWithoutUse(
+            StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         Promise<List<GroupInfo>> result = callers.promise();
         lane(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
         return result.future();
     }
 
-    private Future<List<GroupInfo>> all(Source source, Function<StreamGroups, Future<List<GroupInfo>>> list) {
+    private Future<List<GroupInfo>> all(GroupStream source, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         return hasJournal(source.id().name())
                 ? load(source).compose(groups -> groups.call(list))
                 : Future.succeededFuture(List.of());
     }
 
     /** Runs a call that delivers up to {@code events} events. Their memory stays reserved until the caller has them. */
-    private <T> Future<T> hand(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
+    private <T> Future<T> callWithLease(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
         Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
-            Future<?> count = census.before(events + groups.waitingMax(group));
+            Future<?> count = preload.before(events + groups.waitingMax(group));
             return count == null
                     ? call.apply(groups, handed)
                     : count.compose(counted -> call(group, again -> call.apply(again, handed)));
@@ -349,7 +350,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<Taken> take(GroupId group, Take take) {
-        return hand(group, take.max(), (groups, handed) -> groups.take(group, take, handed));
+        return callWithLease(group, take.max(), (groups, handed) -> groups.take(group, take, handed));
     }
 
     @Override
@@ -369,7 +370,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<Claimed> claim(GroupId group, Claim claim) {
-        return hand(group, claim.ids().size(), (groups, handed) -> groups.claim(group, claim, handed));
+        return callWithLease(group, claim.ids().size(), (groups, handed) -> groups.claim(group, claim, handed));
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.time.TimeText;
-import dev.tidemark.group.Source;
+import dev.tidemark.group.GroupStream;
 import dev.tidemark.group.Start;
 import dev.tidemark.group.journal.Change;
 import dev.tidemark.group.journal.KnownGap;
@@ -31,31 +31,31 @@ final class Starts {
      * @param place the change that moves a group there
      * @param known the gaps that the group starts inside, and that it won't report
      */
-    record Found(Change.Place place, List<KnownGap> known) {}
+    record Found(Change.SetPosition place, List<KnownGap> known) {}
 
-    static Future<Found> find(Source source, Start start) {
+    static Future<Found> find(GroupStream source, Start start) {
         return source.open().compose(opened -> {
             Position exact = start.position();
             if (exact != null) {
-                return behind(source, exact, next -> List.of());
+                return afterPosition(source, exact, next -> List.of());
             }
             if (start.equals(Start.LATEST)) {
                 return Pages.first(source, source.newestFirst())
-                        .compose(last ->
-                                behind(source, Objects.requireNonNullElse(last.id(), Position.ZERO), Starts::old));
+                        .compose(last -> afterPosition(
+                                source, Objects.requireNonNullElse(last.id(), Position.ZERO), Starts::old));
             }
             return start.equals(Start.EARLIEST)
-                    ? behind(source, Position.ZERO, Starts::expired)
+                    ? afterPosition(source, Position.ZERO, Starts::expired)
                     : named(source, start.after());
         });
     }
 
-    private static Future<Found> named(Source source, String after) {
+    private static Future<Found> named(GroupStream source, String after) {
         Generation generation = source.id().generation();
         Position ofRedis = after.contains("-") ? Position.parseOrNull(after) : null;
         String id = ofRedis == null ? after : generation.idText(ofRedis);
         if (Cursor.parseOrNull(id) != null || generation.idOrNull(id) != null) {
-            return source.resolve(id).compose(position -> behind(source, position, next -> List.of()));
+            return source.resolve(id).compose(position -> afterPosition(source, position, next -> List.of()));
         }
         if (!DATE.matcher(after).lookingAt()) {
             throw Problem.badParameter(
@@ -70,7 +70,7 @@ final class Starts {
      * Finds the start for the events from a time on. A time after the last event acts like {@code latest}, and skips no
      * future events.
      */
-    private static Future<Found> atTime(Source source, long ms) {
+    private static Future<Found> atTime(GroupStream source, long ms) {
         Generation generation = source.id().generation();
         if (ms <= (generation.isAdopted() ? 0 : EventId.EPOCH_MS)) {
             return find(source, Start.EARLIEST);
@@ -79,7 +79,7 @@ final class Starts {
         return Pages.first(source, source.newestFirst())
                 .compose(last ->
                         Objects.requireNonNullElse(last.id(), Position.ZERO).isAfter(before)
-                                ? behind(source, before, next -> List.of())
+                                ? afterPosition(source, before, next -> List.of())
                                 : find(source, Start.LATEST));
     }
 
@@ -107,7 +107,8 @@ final class Starts {
      *
      * @param passing selects the gaps after that position that the group skips without reporting them
      */
-    private static Future<Found> behind(Source source, Position position, Function<Pages.First, List<Gap>> passing) {
+    private static Future<Found> afterPosition(
+            GroupStream source, Position position, Function<Pages.First, List<Gap>> passing) {
         long lastOrdinal = source.lastOrdinal();
         return Pages.first(source, source.above(position)).map(next -> {
             List<Gap> passed = passing.apply(next);
@@ -119,7 +120,8 @@ final class Starts {
             }
             long ordinal = id == null ? lastOrdinal : next.ordinal() - 1;
             boolean whole = passed.containsAll(next.gaps());
-            return new Found(new Change.Place(null, start, whole ? ordinal : -1, false), KnownGap.above(start, passed));
+            return new Found(
+                    new Change.SetPosition(null, start, whole ? ordinal : -1, false), KnownGap.above(start, passed));
         });
     }
 }

@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The loaded groups of one stream. This class creates, changes and deletes them, and passes other calls to each group's
- * {@link Takes}, {@link Verbs} and {@link Views}. One event loop.
+ * {@link Takes}, {@link PendingActions} and {@link GroupReporter}. One event loop.
  */
 final class StreamGroups {
 
@@ -60,7 +60,7 @@ final class StreamGroups {
     /** Most reads that run at the same time for one list of groups. */
     private static final int LIST_READS = 8;
 
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final JournalLog log;
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
@@ -75,14 +75,14 @@ final class StreamGroups {
      */
     private @Nullable Future<Void> marking;
 
-    private record Parts(Group group, Verbs verbs, Takes takes, Views views) {}
+    private record Parts(Group group, PendingActions verbs, Takes takes, GroupReporter views) {}
 
-    StreamGroups(Ledger ledger, JournalLog log) {
+    StreamGroups(JournaledGroups ledger, JournalLog log) {
         this.ledger = ledger;
         this.log = log;
         // Mark the format again, because the journal's stream record may have been restored from an older copy than its
         // events.
-        var unused = log.mark(
+        var unused = log.markFormat(
                 ledger.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
         for (Group group : ledger.groups()) {
             // Pending events with a key or due time show that the path is right, even if the next events lack it.
@@ -107,7 +107,9 @@ final class StreamGroups {
     /** Number of waiting or scheduled events that a take may add to a group, besides those that it delivers. */
     int waitingMax(GroupId id) {
         Group group = ledger.find(id.name());
-        return group == null ? 0 : group.settings.dueAt() == null ? group.settings.waitingMax() : GroupLimits.KEPT_MAX;
+        return group == null
+                ? 0
+                : group.settings.dueAt() == null ? group.settings.waitingMax() : GroupLimits.TRACKED_MAX;
     }
 
     long calls() {
@@ -117,16 +119,16 @@ final class StreamGroups {
     /**
      * True if the groups can be unloaded: no call is running, all changes are stored, and no event is pending or dead.
      */
-    boolean isAtRest() {
+    boolean canUnload() {
         return underWay.get() == 0
                 && ledger.journal.stored().succeeded()
                 && ledger.groups().stream()
                         .allMatch(group ->
                                 // A group with a delay stays loaded, because a saved status can't show when its next
                                 // event becomes overdue.
-                                group.keptCount() == 0
+                                group.trackedCount() == 0
                                         && group.settings.delayMs() == 0
-                                        && !group.oddTimes.isWarning(ledger.ports.nowMs()));
+                                        && !group.suspiciousTimes.isWarning(ledger.ports.nowMs()));
     }
 
     void close(Problem why) {
@@ -137,8 +139,8 @@ final class StreamGroups {
 
     private Parts parts(Group group) {
         Parts parts = used.computeIfAbsent(group.name, first -> {
-            Verbs verbs = new Verbs(ledger, group);
-            Views views = new Views(ledger, group);
+            PendingActions verbs = new PendingActions(ledger, group);
+            GroupReporter views = new GroupReporter(ledger, group);
             return new Parts(group, verbs, new Takes(ledger, group, verbs, views), views);
         });
         parts.verbs.expire();
@@ -170,19 +172,19 @@ final class StreamGroups {
 
     /** @param quiet true for metrics, which must not wake the stream */
     Future<List<GroupInfo>> list(boolean quiet) {
-        Map<Position, Future<Views.Ahead>> reads = new HashMap<>();
+        Map<Position, Future<GroupReporter.Ahead>> reads = new HashMap<>();
         List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
         List<Future<GroupInfo>> all = new ArrayList<>();
         for (Group group : List.copyOf(ledger.groups())) {
             Parts parts = parts(group);
-            Future<Views.Ahead> ahead = reads.computeIfAbsent(parts.takes.looked(), looked -> {
-                Future<Views.Ahead> read = turns.remove(0).compose(turn -> parts.views.ahead(looked, quiet));
+            Future<GroupReporter.Ahead> ahead = reads.computeIfAbsent(parts.takes.skippedThrough(), looked -> {
+                Future<GroupReporter.Ahead> read = turns.remove(0).compose(turn -> parts.views.ahead(looked, quiet));
                 turns.add(read);
                 return read;
             });
             all.add(ahead.compose(found -> parts.views.info(found, false, quiet)));
         }
-        return Future.all(all).compose(seen -> ledger.answer(seen.list()));
+        return Future.all(all).compose(seen -> ledger.afterStored(seen.list()));
     }
 
     /** Builds a list once memory for this many entries is reserved. */
@@ -193,7 +195,9 @@ final class StreamGroups {
 
     Future<GroupInfo> show(GroupId id) {
         return with(
-                id, parts -> listing(parts.group.consumers.size(), () -> parts.views.info(parts.takes.looked(), true)));
+                id,
+                parts -> listing(
+                        parts.group.consumers.size(), () -> parts.views.info(parts.takes.skippedThrough(), true)));
     }
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
@@ -205,7 +209,7 @@ final class StreamGroups {
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         wanted.checkWhole();
         return Starts.find(ledger.source, start)
-                .compose(found -> log.mark(wanted.storedFormat()).map(found))
+                .compose(found -> log.markFormat(wanted.storedFormat()).map(found))
                 .compose(found -> ledger.find(id.name()) == null
                         ? create(id, wanted, found)
                         : put(id, start, settings, existing));
@@ -222,7 +226,7 @@ final class StreamGroups {
         ledger.change(id.name(), new Change.Define(settings));
         ledger.change(id.name(), start.place());
         if (!start.known().isEmpty()) {
-            ledger.change(id.name(), new Change.Know(start.known()));
+            ledger.change(id.name(), new Change.SetKnownGaps(start.known()));
         }
         return archived(show(id)).map(info -> new Groups.Put(info, true));
     }
@@ -251,7 +255,7 @@ final class StreamGroups {
         settings.checkWhole();
         int format = settings.storedFormat();
         if (format > marked) {
-            return log.mark(format)
+            return log.markFormat(format)
                     .compose(done -> with(ledger.id(parts.group), now -> change(now, changes, existing, format)));
         }
         parts.verbs.change(new Change.Define(settings));
@@ -280,7 +284,7 @@ final class StreamGroups {
             used.remove(id.name());
             parts.takes.close(id.absent());
             parts.views.warn("");
-            ledger.ports.notices().clear(id);
+            ledger.ports.warnings().clear(id);
             return archived(Future.succeededFuture());
         });
     }
@@ -292,7 +296,7 @@ final class StreamGroups {
                                 .compose(found -> passLosses(known).map(found)))
                 .compose(found -> with(id, parts -> {
                     move(parts, found.place(), found.known());
-                    ledger.ports.notices().clear(id);
+                    ledger.ports.warnings().clear(id);
                     return archived(parts.views.info(found.place().position(), true));
                 }));
     }
@@ -305,14 +309,14 @@ final class StreamGroups {
         // Events that can't be read now stay pending, and stop the group later if they are gone.
         return Fetch.goneAmong(ledger, parts.group.pending.keySet())
                 .otherwise(Set.of())
-                .map(gone -> ledger.has(parts.group) ? parts.verbs.miss(gone) : List.of())
+                .map(gone -> ledger.has(parts.group) ? parts.verbs.countMissed(gone) : List.of())
                 .mapEmpty();
     }
 
-    private static void move(Parts parts, Change.Place place, List<KnownGap> known) {
-        parts.verbs.change(new Change.Place(parts.group.position, place.position(), place.ordinal(), false));
-        if (!known.equals(parts.group.known)) {
-            parts.verbs.change(new Change.Know(known));
+    private static void move(Parts parts, Change.SetPosition place, List<KnownGap> known) {
+        parts.verbs.change(new Change.SetPosition(parts.group.position, place.position(), place.ordinal(), false));
+        if (!known.equals(parts.group.knownGaps)) {
+            parts.verbs.change(new Change.SetKnownGaps(known));
         }
         parts.takes.moved();
     }
@@ -352,25 +356,25 @@ final class StreamGroups {
         }
         return with(id, parts -> {
             if ((marking == null || marking.failed()) && parts.verbs.postpones(settle)) {
-                marking = log.mark(StoredFormat.WAITING_JOBS);
+                marking = log.markFormat(StoredFormat.WAITING_JOBS);
                 return marking.compose(marked -> settle(id, settle));
             }
             if (settle.rest().leaves()) {
                 parts.takes.end(settle.consumer());
             }
-            return ledger.answer(parts.verbs.settle(settle));
+            return ledger.afterStored(parts.verbs.settle(settle));
         });
     }
 
     Future<Integer> release(GroupId id, Release release) {
         return with(id, parts -> forced(parts.group, release))
-                .compose(forced -> with(id, parts -> ledger.answer(parts.verbs.release(release, forced))));
+                .compose(forced -> with(id, parts -> ledger.afterStored(parts.verbs.release(release, forced))));
     }
 
     /** Finds the events that a forced release adds to the pending ones. */
     private Future<Set<Position>> forced(Group group, Release release) {
         List<Position> ids = release.ids().stream()
-                .filter(id -> release.forces() && !group.keeps(id) && !id.equals(ledger.source.finish()))
+                .filter(id -> release.forces() && !group.tracks(id) && !id.equals(ledger.source.finish()))
                 .toList();
         return Fetch.goneAmong(ledger, ids)
                 .map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
@@ -383,7 +387,7 @@ final class StreamGroups {
             }
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
-                move(parts, new Change.Place(null, position, -1, false), List.of());
+                move(parts, new Change.SetPosition(null, position, -1, false), List.of());
             }
             return new Claims(ledger, parts.group, parts.verbs, claim)
                     .run(handed)
@@ -395,8 +399,8 @@ final class StreamGroups {
         return with(
                 id,
                 parts -> listing(
-                        Math.min(query.limit(), parts.group.keptCount()),
-                        () -> ledger.answer(parts.views.pending(query))
+                        Math.min(query.limit(), parts.group.trackedCount()),
+                        () -> ledger.afterStored(parts.views.pending(query))
                                 .compose(page -> query.withKeys()
                                         ? KeyTexts.addTo(page, ledger, parts.group)
                                         : Future.succeededFuture(page))));
@@ -409,13 +413,13 @@ final class StreamGroups {
             boolean isNew = !parts.group.consumers.containsKey(consumer);
             if (isNew) {
                 parts.verbs.admit(consumer);
-                var unused = parts.verbs.meet(consumer);
+                var unused = parts.verbs.touchConsumer(consumer);
             }
-            return ledger.answer(isNew);
+            return ledger.afterStored(isNew);
         });
     }
 
     Future<Long> removeConsumer(GroupId id, String consumer) {
-        return with(id, parts -> ledger.answer(parts.verbs.remove(consumer)));
+        return with(id, parts -> ledger.afterStored(parts.verbs.remove(consumer)));
     }
 }

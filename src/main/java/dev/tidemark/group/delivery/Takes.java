@@ -36,13 +36,13 @@ final class Takes {
     private static final long RETRY_MS = 250;
 
     /** Time without takes after which the group drops its read-ahead, and stops following the stream. */
-    private static final long REST_MS = 5_000;
+    private static final long IDLE_MS = 5_000;
 
     /** Most pages that a take searches for further matches, free keys or due jobs, once it has something to deliver. */
     private static final int SEARCH_PAGES = 16;
 
     /** Interval at which the position is stored while a filter finds no matches. */
-    private static final long PLACE_MS = 1_000;
+    private static final long STORE_POSITION_MS = 1_000;
 
     /** Estimated heap of a waiting take. */
     private static final int WAITING_BYTES = 1 << 10;
@@ -52,8 +52,8 @@ final class Takes {
         final Lease handed;
         final Promise<Taken> answer = Promise.promise();
 
-        /** The values of {@link Takes#ask} and {@link Takes#reads} when the take came. */
-        final long ask;
+        /** The values of {@link Takes#endCheck} and {@link Takes#reads} when the take came. */
+        final long endCheck;
 
         final long reads;
         boolean overdue;
@@ -61,10 +61,10 @@ final class Takes {
         boolean hasSoughtErased;
         Runnable cancelTimer = () -> {};
 
-        Waiting(Take take, Lease handed, long ask, long reads) {
+        Waiting(Take take, Lease handed, long endCheck, long reads) {
             this.handed = handed;
             this.take = take;
-            this.ask = ask;
+            this.endCheck = endCheck;
             this.reads = reads;
         }
 
@@ -73,7 +73,7 @@ final class Takes {
         }
     }
 
-    private enum Turn {
+    private enum Outcome {
         ANSWERED,
         /** There is nothing for this take. */
         WAITS,
@@ -82,10 +82,10 @@ final class Takes {
         READING
     }
 
-    private final Ledger ledger;
+    private final JournaledGroups ledger;
     private final Group group;
-    private final Verbs verbs;
-    private final Views views;
+    private final PendingActions verbs;
+    private final GroupReporter views;
     private final ErasedJobs erased;
     private final EventLoop loop;
 
@@ -93,14 +93,14 @@ final class Takes {
     private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
 
     /** A counter that rises whenever the stream's end must be checked again, as after a new take or an append. */
-    private long ask;
+    private long endCheck;
 
     private long reads;
     private boolean reading;
     private boolean mayGoOn;
-    private @Nullable Feed feed;
+    private @Nullable ReadAhead feed;
     private Map<Position, Slice> fetched = Map.of();
-    private final WaitingCopies copies;
+    private final WaitingEventCache copies;
 
     /** Null unless the group has {@code order_key} or {@code due_at}. */
     private final @Nullable Search search;
@@ -111,18 +111,18 @@ final class Takes {
     private final ClientMemory memory;
 
     /** Gaps for the next response: lost pending events, gaps that a search has passed, and those of withdrawn takes. */
-    private final List<Gap> untold = new ArrayList<>();
+    private final List<Gap> unreportedGaps = new ArrayList<>();
 
-    private final ToldGaps told = new ToldGaps();
+    private final DeliveredGaps reportedGaps = new DeliveredGaps();
 
-    /** The failure of the last read. It applies, without a retry, until {@link #ask} rises above {@code failedAsk}. */
+    /** The failure of the last read. It applies, without a retry, until {@link #endCheck} rises above {@code failedEndCheck}. */
     private @Nullable Throwable failure;
 
-    private long failedAsk;
+    private long failedEndCheck;
     /** The stream's count of erasures when the buffered pages were read. A new erasure drops these pages. */
     private long erasures;
 
-    private long placedMs;
+    private long positionStoredMs;
     private long usedMs;
     private long alarmMs = Long.MAX_VALUE;
     private Runnable cancelAlarm = () -> {};
@@ -131,7 +131,7 @@ final class Takes {
     /** Set by any thread when the stream advances, so that one task is posted for many calls. */
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    Takes(Ledger ledger, Group group, Verbs verbs, Views views) {
+    Takes(JournaledGroups ledger, Group group, PendingActions verbs, GroupReporter views) {
         this.views = views;
         erased = new ErasedJobs(ledger, group, verbs);
         this.ledger = ledger;
@@ -140,8 +140,8 @@ final class Takes {
         loop = ledger.ports.loop();
         memory = ledger.ports.memory();
         readAhead = memory.lease(MemoryUse.READ_AHEAD);
-        placedMs = ledger.ports.nowMs();
-        copies = new WaitingCopies(group, memory);
+        positionStoredMs = ledger.ports.nowMs();
+        copies = new WaitingEventCache(group, memory);
         search = group.settings.dueAt() != null
                 ? new DueSearch(ledger, group, verbs, copies)
                 : group.keys == null ? null : new KeySearch(group, verbs, copies);
@@ -157,9 +157,9 @@ final class Takes {
             verbs.refuseWithKeys("NOACK");
         }
         verbs.admit(take.consumer());
-        if (verbs.meet(take.consumer()).hasTicket(take.ticket())
+        if (verbs.touchConsumer(take.consumer()).hasTicket(take.ticket())
                 || waiting.containsKey(take.ticket())
-                || told.has(take.ticket())) {
+                || reportedGaps.has(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
         }
         if (!take.ack().isEmpty()) {
@@ -169,7 +169,7 @@ final class Takes {
             unfollow = ledger.source.follow(this::advanced);
         }
         woken.set(false);
-        Waiting next = new Waiting(take.withoutAck(), handed, ++ask, reads);
+        Waiting next = new Waiting(take.withoutAck(), handed, ++endCheck, reads);
         waiting.put(take.ticket(), next);
         serve();
         if (waiting.get(take.ticket()) == next) {
@@ -192,10 +192,10 @@ final class Takes {
     void withdraw(String consumer, long ticket) {
         Waiting left = waiting.remove(ticket);
         if (left != null) {
-            answer(left, handout(left), false);
+            respond(left, handout(left), false);
         }
         verbs.withdraw(consumer, ticket);
-        untold.addAll(0, told.withdraw(ticket));
+        unreportedGaps.addAll(0, reportedGaps.withdraw(ticket));
     }
 
     /** Ends the waiting takes of a consumer. */
@@ -208,7 +208,7 @@ final class Takes {
     }
 
     /** The position up to which there is nothing to deliver. */
-    Position looked() {
+    Position skippedThrough() {
         Position skippable = feed == null ? null : feed.skippable();
         return skippable == null ? group.position : skippable;
     }
@@ -216,7 +216,7 @@ final class Takes {
     /** Drops the read-ahead, because the position, the delay or the pause has changed. */
     void moved() {
         dropPages();
-        ask++;
+        endCheck++;
     }
 
     void close(Problem why) {
@@ -224,7 +224,7 @@ final class Takes {
         waiting.clear();
         all.forEach(each -> fail(each, why));
         cancelAlarm.run();
-        rest();
+        releaseStream();
     }
 
     private void dropPages() {
@@ -255,7 +255,7 @@ final class Takes {
         }
     }
 
-    private void rest() {
+    private void releaseStream() {
         dropPages();
         if (unfollow != null) {
             unfollow.run();
@@ -268,7 +268,7 @@ final class Takes {
             loop.post(() -> {
                 if (!waiting.isEmpty()) {
                     woken.set(false);
-                    ask++;
+                    endCheck++;
                     serve();
                 }
             });
@@ -291,20 +291,20 @@ final class Takes {
         mayGoOn = true;
         for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext() && !reading; ) {
             Waiting next = all.next();
-            Turn turn = Turn.AGAIN;
-            while (turn == Turn.AGAIN) {
+            Outcome turn = Outcome.AGAIN;
+            while (turn == Outcome.AGAIN) {
                 turn = serve(next);
             }
-            if (turn == Turn.ANSWERED) {
+            if (turn == Outcome.ANSWERED) {
                 all.remove();
             }
         }
         offerPages();
         setAlarm();
-        views.watch(looked());
+        views.watch(skippedThrough());
     }
 
-    private Turn serve(Waiting next) {
+    private Outcome serve(Waiting next) {
         if (group.settings.paused()) {
             return nothing(next, null);
         }
@@ -312,9 +312,9 @@ final class Takes {
         Gap loss = group.stoppingLoss();
         if (loss != null) {
             fail(next, verbs.stoppedByPending(loss));
-            return Turn.ANSWERED;
+            return Outcome.ANSWERED;
         }
-        Throwable away = failedAsk == ask ? failure : null;
+        Throwable away = failedEndCheck == endCheck ? failure : null;
         if (away == null && !next.hasSoughtErased && erased.hasWork()) {
             next.hasSoughtErased = true;
             return read(take, erased::step);
@@ -323,10 +323,10 @@ final class Takes {
             group.outdatesFeed = false;
             feed = null;
         }
-        Feed ahead = feed == null ? new Feed(ledger.source, group) : feed;
+        ReadAhead ahead = feed == null ? new ReadAhead(ledger.source, group) : feed;
         feed = ahead;
         ahead.admitDue(ledger.ports.clock().wallMs());
-        boolean seeks = search != null && search.advance(ahead, take, untold);
+        boolean seeks = search != null && search.advance(ahead, take, unreportedGaps);
         Offer offer = Offer.of(group, take);
         if (take.max() > 0 && needsFetch(next, offer, away)) {
             next.hasFetched = true;
@@ -334,13 +334,15 @@ final class Takes {
         }
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
         boolean feedHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
-        boolean hasNews = !offer.due().isEmpty() || !untold.isEmpty() || (room > 0 && feedHasNews);
+        boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && feedHasNews);
         if (room > 0 && (search == null || seeks) && away == null && needsPage(next, ahead, room, hasNews)) {
-            place(next, ahead, PLACE_MS);
-            long asked = ask;
+            storeFilterPosition(next, ahead, STORE_POSITION_MS);
+            long asked = endCheck;
             return read(take, page -> ahead.read(asked));
         }
-        Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && untold.isEmpty() ? ahead.gapAhead() : null;
+        Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && unreportedGaps.isEmpty()
+                ? ahead.gapAhead()
+                : null;
         if (stop != null) {
             return stop(next, stop, ahead.hasEventsWithin(stop));
         }
@@ -348,20 +350,20 @@ final class Takes {
             return read(take, erased::step);
         }
         if (!hasNews) {
-            place(next, ahead, next.waits() && ledger.source.finish() == null ? PLACE_MS : 0);
+            storeFilterPosition(next, ahead, next.waits() && ledger.source.finish() == null ? STORE_POSITION_MS : 0);
             return nothing(next, room > 0 ? away : null);
         }
-        Handout handout = handout(next);
+        TakeResponseBuilder handout = handout(next);
         if (take.max() > 0) {
-            if (handout.giveDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : copies.remove(id))) {
-                handout.giveNew(ahead, search == null ? room : 0);
+            if (handout.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : copies.remove(id))) {
+                handout.deliverNew(ahead, search == null ? room : 0);
             }
-            handout.tell(untold);
-            untold.clear();
+            handout.prependGaps(unreportedGaps);
+            unreportedGaps.clear();
             fetched = Map.of();
         }
-        answer(next, handout, true);
-        return Turn.ANSWERED;
+        respond(next, handout, true);
+        return Outcome.ANSWERED;
     }
 
     /**
@@ -383,7 +385,7 @@ final class Takes {
      * True if the take needs another page. A take gets everything that the stream had when the take arrived, up to its
      * limits. It ends sooner only in a long search for matches or free keys, or while memory is short.
      */
-    private boolean needsPage(Waiting next, Feed ahead, int room, boolean hasNews) {
+    private boolean needsPage(Waiting next, ReadAhead ahead, int room, boolean hasNews) {
         if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
                 || (hasNews && !memory.hasSpare())) {
             return false;
@@ -393,42 +395,42 @@ final class Takes {
         if (hasNews ? (filters || search != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
             return false;
         }
-        return ahead.endAsk < (hasNews || !next.waits() ? next.ask : ask);
+        return ahead.endCheckDone < (hasNews || !next.waits() ? next.endCheck : endCheck);
     }
 
     /** Stores the position that a filter has reached without a match, unless it was stored within {@code pauseMs}. */
-    private void place(Waiting next, Feed ahead, long pauseMs) {
-        if (ahead.skippable() != null && usedMs - placedMs >= pauseMs) {
-            placedMs = usedMs;
-            handout(next).giveNew(ahead, 0);
+    private void storeFilterPosition(Waiting next, ReadAhead ahead, long pauseMs) {
+        if (ahead.skippable() != null && usedMs - positionStoredMs >= pauseMs) {
+            positionStoredMs = usedMs;
+            handout(next).deliverNew(ahead, 0);
         }
     }
 
-    private Turn nothing(Waiting next, @Nullable Throwable away) {
-        String full = Blockage.fullness(ledger, group);
+    private Outcome nothing(Waiting next, @Nullable Throwable away) {
+        String full = BlockageWarnings.fullness(ledger, group);
         if (!full.isEmpty()) {
-            ledger.ports.notices().renew(ledger.id(group), full);
+            ledger.ports.warnings().renew(ledger.id(group), full);
         }
         boolean passing = away instanceof Problem problem && problem.kind().retryable();
         if (next.waits() && (away == null || passing) && (next.take.waitsOn() || !group.hasFinished(ledger.source))) {
-            return Turn.WAITS;
+            return Outcome.WAITS;
         }
         if (away != null) {
             fail(next, away);
         } else {
-            answer(next, handout(next), group.settings.filter() != null && next.overdue && isSearching(next));
+            respond(next, handout(next), group.settings.filter() != null && next.overdue && isSearching(next));
         }
-        return Turn.ANSWERED;
+        return Outcome.ANSWERED;
     }
 
     private boolean isSearching(Waiting next) {
         return feed != null
-                && !feed.hasEarly()
-                && feed.endAsk < next.ask
+                && !feed.hasNotYetDue()
+                && feed.endCheckDone < next.endCheck
                 && Offer.of(group, next.take).room() > 0;
     }
 
-    private Turn stop(Waiting next, Gap gap, boolean hasEvents) {
+    private Outcome stop(Waiting next, Gap gap, boolean hasEvents) {
         Generation generation = ledger.source.id().generation();
         String notice = feed == null ? null : feed.noticeAhead();
         if (notice != null) {
@@ -439,7 +441,7 @@ final class Takes {
                             gap.reason(),
                             "move the group after " + generation.idText(gap.to()) + " to go on",
                             gap.to()));
-            return Turn.ANSWERED;
+            return Outcome.ANSWERED;
         }
         String cause = gap.reason() == Gap.Reason.RESET
                 ? "the stream's key was written anew"
@@ -448,19 +450,20 @@ final class Takes {
                 ? "set on_gap to continue to get the others, or move the group to skip them all"
                 : "move the group to go on";
         fail(next, verbs.stopped(cause, gap.reason(), advice, gap.to()));
-        return Turn.ANSWERED;
+        return Outcome.ANSWERED;
     }
 
-    private Handout handout(Waiting next) {
-        return new Handout(group, verbs, next.take, ledger.ports.clock().wallMs());
+    private TakeResponseBuilder handout(Waiting next) {
+        return new TakeResponseBuilder(
+                group, verbs, next.take, ledger.ports.clock().wallMs());
     }
 
-    private void answer(Waiting next, Handout handout, boolean more) {
+    private void respond(Waiting next, TakeResponseBuilder handout, boolean more) {
         next.cancelTimer.run();
-        Taken taken = handout.answer(ledger.source, more);
+        Taken taken = handout.build(ledger.source, more);
         next.handed.hold(Pinned.bytes(taken.events()));
-        told.add(next.take.ticket(), taken.gaps());
-        ledger.answer(taken).onComplete(next.answer);
+        reportedGaps.add(next.take.ticket(), taken.gaps());
+        ledger.afterStored(taken).onComplete(next.answer);
     }
 
     /** Fails a take, after its acknowledgements are stored. */
@@ -482,7 +485,8 @@ final class Takes {
             }
             fetched = found.events;
             List<Position> blanks = ids.stream()
-                    .filter(id -> fetched.containsKey(id) && Feed.isBlank(Objects.requireNonNull(fetched.get(id)), 0))
+                    .filter(id ->
+                            fetched.containsKey(id) && ReadAhead.isBlank(Objects.requireNonNull(fetched.get(id)), 0))
                     .toList();
             if (!blanks.isEmpty()) {
                 var unused = verbs.settle(Settle.of(Settle.Verb.ACK, take.consumer(), blanks));
@@ -491,8 +495,8 @@ final class Takes {
                 // The due events before a loss are delivered first.
                 verbs.stopAt(found.gone.headMap(offer.due().get(0).id, true));
             } else {
-                verbs.miss(found.gone.keySet())
-                        .forEach(id -> untold.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
+                verbs.countMissed(found.gone.keySet())
+                        .forEach(id -> unreportedGaps.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
             }
             return null;
         });
@@ -502,8 +506,8 @@ final class Takes {
      * Starts a read for a take. Within one call of {@link #serve()}, only the first read may continue synchronously, so
      * that a long search doesn't block the event loop.
      */
-    private Turn read(Take take, Function<Lease, Future<Void>> read) {
-        long asked = ask;
+    private Outcome read(Take take, Function<Lease, Future<Void>> read) {
+        long asked = endCheck;
         reads++;
         countPages();
         // A prefetching take, from a socket, waits for memory without a time limit, as a subscription does.
@@ -511,21 +515,21 @@ final class Takes {
                 .andThen(done -> {
                     countPages();
                     failure = done.cause();
-                    failedAsk = asked;
+                    failedEndCheck = asked;
                 });
         if (noted.isComplete() && mayGoOn) {
             mayGoOn = false;
-            return Turn.AGAIN;
+            return Outcome.AGAIN;
         }
         reading = true;
-        noted.onComplete(done -> loop.postInTurn(() -> {
+        noted.onComplete(done -> loop.postSlice(() -> {
             reading = false;
             // Takes that came during a failed read share its failure.
-            failedAsk = done.failed() ? ask : failedAsk;
+            failedEndCheck = done.failed() ? endCheck : failedEndCheck;
             serve();
             offerPages();
         }));
-        return Turn.READING;
+        return Outcome.READING;
     }
 
     // ---- time
@@ -537,9 +541,9 @@ final class Takes {
     private void setAlarm() {
         long nowMs = ledger.ports.nowMs();
         long atMs = waiting.isEmpty()
-                ? usedMs + REST_MS
-                : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextLookMs(nowMs));
-        if (!waiting.isEmpty() && feed != null && feed.hasEarly()) {
+                ? usedMs + IDLE_MS
+                : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
+        if (!waiting.isEmpty() && feed != null && feed.hasNotYetDue()) {
             atMs = Math.min(atMs, nowMs + feed.dueMs() - ledger.ports.clock().wallMs());
         }
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
@@ -550,12 +554,12 @@ final class Takes {
         }
     }
 
-    private long nextLookMs(long nowMs) {
+    private long nextCheckMs(long nowMs) {
         if (failure != null) {
             return nowMs + RETRY_MS;
         }
         return feed != null && feed.skippable() != null
-                ? Math.max(nowMs, placedMs) + PLACE_MS
+                ? Math.max(nowMs, positionStoredMs) + STORE_POSITION_MS
                 : nowMs + GroupLimits.WAIT_MS_MAX;
     }
 
@@ -564,11 +568,11 @@ final class Takes {
         if (!ledger.has(group)) {
             return;
         }
-        if (waiting.isEmpty() && !reading && ledger.ports.nowMs() - usedMs >= REST_MS) {
-            rest();
+        if (waiting.isEmpty() && !reading && ledger.ports.nowMs() - usedMs >= IDLE_MS) {
+            releaseStream();
             return;
         }
-        ask += failure == null ? 0 : 1;
+        endCheck += failure == null ? 0 : 1;
         serve();
         setAlarm();
     }

@@ -25,10 +25,10 @@ public sealed interface Change {
      * @param ordinal the ordinal of the last event at or below the position; -1 if it isn't known
      * @param reset true until a take has reported that the adopted key was recreated
      */
-    record Place(@Nullable Position from, Position position, long ordinal, boolean reset) implements Change {}
+    record SetPosition(@Nullable Position from, Position position, long ordinal, boolean reset) implements Change {}
 
     /** Replaces the list of gaps that the group's position lies inside. */
-    record Know(List<KnownGap> gaps) implements Change {}
+    record SetKnownGaps(List<KnownGap> gaps) implements Change {}
 
     record Count(Tally tally) implements Change {}
 
@@ -40,12 +40,12 @@ public sealed interface Change {
      * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like
      *     the keys
      */
-    record Hold(Mark mark, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
-        public Hold(Mark mark, List<Position> ids, List<Long> keys) {
+    record SetState(DeliveryState mark, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
+        public SetState(DeliveryState mark, List<Position> ids, List<Long> keys) {
             this(mark, ids, keys, List.of());
         }
 
-        public Hold {
+        public SetState {
             if (!keys.isEmpty() && keys.size() != ids.size()) {
                 throw new IllegalArgumentException("keys and ids differ in number");
             }

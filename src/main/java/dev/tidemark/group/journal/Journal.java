@@ -105,7 +105,7 @@ public final class Journal {
         bytesSince = found.bytesSince();
         prune();
         if (newest != null) {
-            log.hold(newest.first).onSuccess(held -> {
+            log.pinSnapshot(newest.first).onSuccess(held -> {
                 if (!held) {
                     snapshot();
                 }
@@ -237,14 +237,14 @@ public final class Journal {
         if (part.isLast()) {
             newest = new Snapshot(partsFrom, end, part, partsBytes);
             awaited = awaited == null ? newest : awaited;
-            var unused = log.hold(partsFrom);
+            var unused = log.pinSnapshot(partsFrom);
             bytesSince = 0;
         }
     }
 
     private void prune() {
         Snapshot kept = awaited;
-        if (kept != null && !kept.last.isAfter(log.kept())) {
+        if (kept != null && !kept.last.isAfter(log.durableThrough())) {
             log.prune(kept.part.previous().previous());
             awaited = kept.equals(newest) ? null : newest;
         }

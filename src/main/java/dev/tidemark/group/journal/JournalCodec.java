@@ -63,18 +63,18 @@ public final class JournalCodec {
     }
 
     private static JsonArray write(Change change) {
-        if (change instanceof Change.Hold hold) {
+        if (change instanceof Change.SetState hold) {
             return write(hold);
         } else if (change instanceof Change.Forget forget) {
             return JsonArray.of("forget", write(forget.ids()));
-        } else if (change instanceof Change.Place place) {
+        } else if (change instanceof Change.SetPosition place) {
             Position from = place.from();
             return JsonArray.of("place")
                     .add(from == null ? null : from.entryId())
                     .add(place.position().entryId())
                     .add(place.ordinal())
                     .add(place.reset());
-        } else if (change instanceof Change.Know know) {
+        } else if (change instanceof Change.SetKnownGaps know) {
             JsonArray json = JsonArray.of("know");
             know.gaps()
                     .forEach(gap -> json.add(
@@ -93,8 +93,8 @@ public final class JournalCodec {
         return JsonArray.of("drop");
     }
 
-    private static JsonArray write(Change.Hold hold) {
-        Mark mark = hold.mark();
+    private static JsonArray write(Change.SetState hold) {
+        DeliveryState mark = hold.mark();
         JsonArray json = JsonArray.of(
                 "hold",
                 write(hold.ids()),
@@ -166,8 +166,8 @@ public final class JournalCodec {
     private static Change change(JsonArray json) {
         return switch (text(json, 0)) {
             case "hold" ->
-                new Change.Hold(
-                        new Mark(
+                new Change.SetState(
+                        new DeliveryState(
                                 text(json, 2),
                                 State.valueOf(text(json, 3).toUpperCase(Locale.ROOT)),
                                 number(json, 4),
@@ -181,13 +181,13 @@ public final class JournalCodec {
                         json.size() > 11 ? numbers(text(json, 11)) : List.of());
             case "forget" -> new Change.Forget(ids(text(json, 1)));
             case "place" ->
-                new Change.Place(
+                new Change.SetPosition(
                         json.hasNull(1) ? null : Position.ofEntryId(text(json, 1)),
                         Position.ofEntryId(text(json, 2)),
                         number(json, 3),
                         field(json.getBoolean(4)));
             case "know" ->
-                new Change.Know(IntStream.range(1, json.size())
+                new Change.SetKnownGaps(IntStream.range(1, json.size())
                         .mapToObj(i -> gap(field(json.getJsonArray(i))))
                         .toList());
             case "count" ->

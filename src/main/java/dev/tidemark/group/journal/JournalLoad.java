@@ -101,7 +101,7 @@ public final class JournalLoad {
         lacking |= !page.gaps().isEmpty();
         damaged |= page.gaps().stream().anyMatch(gap -> gap.reason() != Gap.Reason.LOST);
         if (!page.end()) {
-            loop.postInTurn(() -> next(scan));
+            loop.postSlice(() -> next(scan));
         } else if (damaged || (!later.isEmpty() && !lacking)) {
             found.fail(
                     new Problem(Problem.Kind.DAMAGED, "their journal is damaged, and none of its snapshots is whole"));

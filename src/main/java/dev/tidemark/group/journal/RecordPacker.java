@@ -13,23 +13,23 @@ public final class RecordPacker {
     private int ids;
 
     public void add(String group, Change change) {
-        int more = change instanceof Change.Hold hold
+        int more = change instanceof Change.SetState hold
                 ? hold.ids().size()
                 : change instanceof Change.Forget forget ? forget.ids().size() : 0;
         // Keep a new position in the same record as the events that it has passed.
-        List<Change> changes = open(group, more, change instanceof Change.Place);
+        List<Change> changes = open(group, more, change instanceof Change.SetPosition);
         ids += more;
-        if (!(change instanceof Change.Hold hold)) {
+        if (!(change instanceof Change.SetState hold)) {
             changes.add(change);
         } else if (!changes.isEmpty()
-                && changes.get(changes.size() - 1) instanceof Change.Hold last
+                && changes.get(changes.size() - 1) instanceof Change.SetState last
                 && last.mark().equals(hold.mark())
                 && last.times().isEmpty() == hold.times().isEmpty()) {
             last.ids().addAll(hold.ids());
             last.keys().addAll(hold.keys());
             last.times().addAll(hold.times());
         } else {
-            changes.add(new Change.Hold(
+            changes.add(new Change.SetState(
                     hold.mark(),
                     new ArrayList<>(hold.ids()),
                     new ArrayList<>(hold.keys()),

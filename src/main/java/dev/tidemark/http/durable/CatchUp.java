@@ -47,14 +47,14 @@ final class CatchUp {
     private final long enoughBytes;
     private final Lease room;
     private final Offset start;
-    private final Data data;
+    private final Payloads data;
     private final Promise<CatchUp> collected = Promise.promise();
     private boolean upToDate;
     private boolean lacksRestOfBody;
     /** Number of erased events. The ETag includes it, so that an erasure changes the tag of the same offsets. */
     private long erased;
 
-    private CatchUp(LiveRead.Asked asked, long enoughBytes, Lease room) {
+    private CatchUp(LiveRead.Request asked, long enoughBytes, Lease room) {
         exchange = asked.exchange();
         reader = asked.reader();
         caching = asked.options().noStore() ? "no-store" : REVALIDATE;
@@ -69,7 +69,7 @@ final class CatchUp {
      *
      * @param wantedBytes the response ends with the append that reaches this size
      */
-    static void read(LiveRead.Asked asked, long wantedBytes, Consumer<CatchUp> then) {
+    static void read(LiveRead.Request asked, long wantedBytes, Consumer<CatchUp> then) {
         ClientMemory memory = asked.exchange().peer.intake.clients();
         long enoughBytes = Math.max(PORTION_BYTES, Math.min(wantedBytes, memory.bytesMax() / 2));
         long mostBytes = enoughBytes + asked.options().limits().bodyBytesMax() + memory.pageBytes(PAGE_BYTES);
@@ -85,9 +85,9 @@ final class CatchUp {
     static void atTail(Exchange exchange, Reader reader, Tail tail) {
         tail.write(exchange.response.headers());
         exchange.response.headers().set(DurableHeaders.UP_TO_DATE, "true");
-        Data none = reader.data();
+        Payloads none = reader.data();
         none.end();
-        exchange.answer(
+        exchange.respondWith(
                 200, DurableHeaders.present(exchange, reader.type), none.take().buffer());
     }
 
@@ -114,7 +114,7 @@ final class CatchUp {
     }
 
     private void next(Reads.Scan scan) {
-        if (exchange.answered()) {
+        if (exchange.hasEnded()) {
             throw new Problem(Problem.Kind.UNAVAILABLE, "the client has gone");
         }
         room.need(data.length() + exchange.peer.intake.clients().pageBytes(PAGE_BYTES));
@@ -180,7 +180,7 @@ final class CatchUp {
         }
         String tag = "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "")
                 + (erased == 0 ? "" : ":e" + erased + "-" + data.events()) + "\"";
-        writePlace().set(HttpHeaders.ETAG, tag);
+        writeOffset().set(HttpHeaders.ETAG, tag);
         String known = RequestHeader.joined(exchange.request.headers(), RequestHeader.IF_NONE_MATCH);
         if (known != null && known.contains(tag)) {
             exchange.unchanged(caching);
@@ -198,7 +198,7 @@ final class CatchUp {
 
     private void writeOn() {
         JsonOut piece = data.take();
-        exchange.keeps(data.length());
+        exchange.countRetained(data.length());
         if (data.length() == 0) {
             exchange.last(Accept.JSON, piece);
         } else {
@@ -208,11 +208,11 @@ final class CatchUp {
 
     /** Responds to a long poll that has found no data. */
     void respondWithout() {
-        var unused = writePlace();
+        var unused = writeOffset();
         exchange.empty(204);
     }
 
-    private MultiMap writePlace() {
+    private MultiMap writeOffset() {
         MultiMap headers = exchange.response.headers();
         new Tail(reader.offset(), reader.isClosed()).write(headers);
         return upToDate ? headers.set(DurableHeaders.UP_TO_DATE, "true") : headers;

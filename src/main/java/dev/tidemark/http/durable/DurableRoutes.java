@@ -8,7 +8,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.exchange.HttpFigures;
+import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.exchange.RequestHeader;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.DurableRequest;
@@ -39,14 +39,14 @@ public final class DurableRoutes {
     private final Reads reads;
     private final LiveReads live;
     private final HttpOptions options;
-    private final HttpFigures figures;
+    private final HttpMetrics metrics;
 
-    public DurableRoutes(Backend backend, LiveReads live, HttpOptions options, HttpFigures figures) {
+    public DurableRoutes(Backend backend, LiveReads live, HttpOptions options, HttpMetrics metrics) {
         ingest = backend.ingest();
         reads = backend.reads().asStored();
         this.live = live;
         this.options = options;
-        this.figures = figures;
+        this.metrics = metrics;
     }
 
     /** True for a long poll or an event stream of the protocol. */
@@ -165,7 +165,7 @@ public final class DurableRoutes {
             exchange.on(found.onFailure(failure -> exchange.later(exchange.body::release)), stream -> {
                 AppendResponse response = new AppendResponse(exchange, stream, reads, producer);
                 Consumer<AppendResult> stored = result -> {
-                    figures.liveAcks.add(exchange.nowNs() - beganNs);
+                    metrics.liveAcks.add(exchange.nowNs() - beganNs);
                     response.stored(result);
                 };
                 write(
@@ -193,7 +193,7 @@ public final class DurableRoutes {
     private static void describe(Exchange exchange, int status, LiveStream stream, Tail tail) {
         tail.write(exchange.response.headers());
         DurableHeaders.write(DurableWrites.Lifetime.of(stream.settings()), exchange.response.headers());
-        exchange.answer(status, DurableWrites.typeOf(stream), Buffer.buffer(0));
+        exchange.respondWith(status, DurableWrites.typeOf(stream), Buffer.buffer(0));
     }
 
     private void read(Exchange exchange, StreamName name) {
@@ -213,7 +213,7 @@ public final class DurableRoutes {
         exchange.response.headers().set("content-security-policy", "default-src 'none'; sandbox");
         DurableWrites writes = ingest.durable(name);
         Consumer<Reader> begin = reader ->
-                begin(mode, new LiveRead.Asked(exchange, reader, parameters.text("cursor"), reads, writes, options));
+                begin(mode, new LiveRead.Request(exchange, reader, parameters.text("cursor"), reads, writes, options));
         exchange.on(writes.find(name).compose(stream -> writes.renew(stream).map(stream)), stream -> {
             if (!NOW.equals(offset)) {
                 begin.accept(new Reader(stream, start, passesGaps, options.limits()));
@@ -230,7 +230,7 @@ public final class DurableRoutes {
         });
     }
 
-    private void begin(String mode, LiveRead.Asked asked) {
+    private void begin(String mode, LiveRead.Request asked) {
         if (mode.isEmpty()) {
             // Return as much as a page may hold: with live: false, the official client makes no second request.
             CatchUp.read(asked, options.limits().pageBytesMax(), CatchUp::respond);

@@ -7,7 +7,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +27,10 @@ final class EventStream extends LiveRead {
     private long lastWriteNs;
 
     /** Data that waits for the subscription's next call. That call shows if an append ends there, and if the reader is up to date. */
-    private Data held;
+    private Payloads held;
 
     /** The data event of which the client has received a part; null if there is none. */
-    private @Nullable ServerSent begun;
+    private @Nullable DataEventWriter begun;
 
     /** True from the end of the history until the next control event. */
     private boolean upToDateIsDue;
@@ -38,7 +38,7 @@ final class EventStream extends LiveRead {
     /** True if events were held back because the output memory of all connections is nearly full. */
     private boolean heldBack;
 
-    EventStream(Asked asked, LiveReads all) {
+    EventStream(Request asked, LiveReads all) {
         super(asked, all);
         held = reader.data();
         isText = reader.type.equals(ContentType.JSON) || ContentType.isText(reader.type);
@@ -63,7 +63,7 @@ final class EventStream extends LiveRead {
         } else if (goesOn && !Exchange.isSmall(held.length())) {
             write(encodeHeld());
         }
-        exchange.keeps(held.length());
+        exchange.countRetained(held.length());
         if (reader.isClosed() || (caughtUp && held.events() > 0 && !hasNewer())) {
             send(reader.obstacle() == null);
         }
@@ -73,7 +73,7 @@ final class EventStream extends LiveRead {
     private boolean take(List<Slice> events, long enoughBytes) {
         int before = held.events();
         boolean isFull = reader.take(events, held, enoughBytes);
-        all.figures.gave(held.events() - before);
+        all.metrics.countDelivered(held.events() - before);
         return isFull;
     }
 
@@ -119,7 +119,7 @@ final class EventStream extends LiveRead {
     private JsonOut encodeHeld() {
         JsonOut out = new JsonOut(Math.toIntExact(held.length() * 4 / 3 + CONTROL_BYTES));
         if (held.events() > 0) {
-            ServerSent event = begun == null ? new ServerSent(isText, out) : begun;
+            DataEventWriter event = begun == null ? new DataEventWriter(isText, out) : begun;
             begun = event;
             while (held.length() > 0) {
                 JsonOut piece = held.take();
@@ -147,15 +147,15 @@ final class EventStream extends LiveRead {
         begun = null;
         held = reader.data();
         upToDateIsDue = false;
-        exchange.keeps(0);
+        exchange.countRetained(0);
         write(out.ascii("\nid:").ascii(offset).ascii("\n\n"));
     }
 
     private void write(JsonOut out) {
-        if (exchange.answered()) {
+        if (exchange.hasEnded()) {
             return;
         }
-        if (!exchange.isAnswering()) {
+        if (!exchange.isResponding()) {
             exchange.response.putHeader("x-accel-buffering", "no");
             if (!isText) {
                 exchange.response.putHeader("Stream-SSE-Data-Encoding", "base64");
@@ -170,7 +170,7 @@ final class EventStream extends LiveRead {
     @Override
     public boolean writable() {
         heldBack |= exchange.outputMemory().isNearlyFull();
-        return !heldBack && !exchange.answered() && !exchange.response.writeQueueFull();
+        return !heldBack && !exchange.hasEnded() && !exchange.response.writeQueueFull();
     }
 
     @Override
@@ -183,7 +183,7 @@ final class EventStream extends LiveRead {
             heldBack = false;
             drained();
         }
-        if (exchange.isAnswering()
+        if (exchange.isResponding()
                 && begun == null
                 && nowNs - lastWriteNs >= all.timeouts.heartbeatMs() * 1_000_000
                 && writable()) {
@@ -201,7 +201,7 @@ final class EventStream extends LiveRead {
             begun.withdraw(out);
             write(out);
         }
-        if (exchange.isAnswering()) {
+        if (exchange.isResponding()) {
             exchange.response.end();
         } else if (obstacle != null) {
             obstacle.refuse(exchange);

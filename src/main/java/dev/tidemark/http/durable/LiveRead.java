@@ -9,7 +9,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 abstract class LiveRead implements Subscriber {
     final Exchange exchange;
     final Reader reader;
-    final Asked asked;
+    final Request request;
     final LiveReads all;
 
     private final DurableWrites writes;
@@ -39,7 +39,7 @@ abstract class LiveRead implements Subscriber {
     private Future<Void> renewal = Future.succeededFuture();
 
     /** The parts of a request for a live read. */
-    record Asked(
+    record Request(
             Exchange exchange,
             Reader reader,
             @Nullable String cursor,
@@ -47,12 +47,12 @@ abstract class LiveRead implements Subscriber {
             DurableWrites writes,
             HttpOptions options) {}
 
-    LiveRead(Asked asked, LiveReads all) {
-        exchange = asked.exchange;
-        reader = asked.reader;
-        this.asked = asked;
-        writes = asked.writes;
-        sentCursor = asked.cursor;
+    LiveRead(Request request, LiveReads all) {
+        exchange = request.exchange;
+        reader = request.reader;
+        this.request = request;
+        writes = request.writes;
+        sentCursor = request.cursor;
         client = exchange.client();
         this.all = all;
     }
@@ -74,10 +74,11 @@ abstract class LiveRead implements Subscriber {
         all.add(this, client);
         untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
         exchange.onAbandoned(() -> leave(Closed.CLIENT));
-        // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x context.
+        // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x
+        // context.
         exchange.onInputEnd = () -> exchange.later(() -> endFor(Closed.CLIENT));
         String after = Objects.requireNonNullElse(reader.after(), "earliest");
-        subscription = asked.reads.subscribe(
+        subscription = request.reads.subscribe(
                 reader.stream.name(),
                 new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE),
                 this);
@@ -89,7 +90,7 @@ abstract class LiveRead implements Subscriber {
         if (!all.remove(this, client)) {
             return false;
         }
-        all.figures.closed(reason);
+        all.metrics.closed(reason);
         exchange.onInputEnd = null;
         if (subscription != null) {
             subscription.close();
@@ -103,7 +104,7 @@ abstract class LiveRead implements Subscriber {
         }
     }
 
-    final void sendAway() {
+    final void endAndDisconnect() {
         exchange.peer.closeSoon();
         endFor(Closed.UNAVAILABLE);
     }
@@ -114,7 +115,7 @@ abstract class LiveRead implements Subscriber {
         if (!leave(Closed.of(problem.closeCode()))) {
             return;
         }
-        if (exchange.isAnswering()) {
+        if (exchange.isResponding()) {
             end();
         } else {
             exchange.refuse(problem);
@@ -129,12 +130,12 @@ abstract class LiveRead implements Subscriber {
 
     void tick(long nowNs) {
         try {
-            exchange.caller().must(Right.READ, reader.stream.name());
+            exchange.caller().require(Right.READ, reader.stream.name());
         } catch (Problem missing) {
             fail(missing);
             return;
         }
-        if (exchange.answered()) {
+        if (exchange.hasEnded()) {
             leave(Closed.CLIENT);
         } else if ((nowNs - untilNs >= 0 && !isInsideAppend()) || exchange.peer.intake.inputEnded) {
             endFor(Closed.CLIENT);

@@ -3,7 +3,7 @@ package dev.tidemark.http.durable;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.HttpOptions;
-import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.http.follow.FollowMetrics;
 import dev.tidemark.runtime.Clock;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,10 +13,10 @@ import java.util.Set;
 /** The long polls and event streams of one event loop, which owns this object. */
 public final class LiveReads {
     /** Readers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
-    private static final int TICKS_A_TURN = 2;
+    private static final int TICKS_PER_CHECK = 2;
 
     final ClientLimits limits;
-    final FollowFigures figures;
+    final FollowMetrics metrics;
     final HttpOptions.Timeouts timeouts;
     final Clock clock;
 
@@ -24,9 +24,9 @@ public final class LiveReads {
     private int ticks;
     private boolean stopping;
 
-    public LiveReads(ClientLimits limits, FollowFigures figures, HttpOptions.Timeouts timeouts, Clock clock) {
+    public LiveReads(ClientLimits limits, FollowMetrics metrics, HttpOptions.Timeouts timeouts, Clock clock) {
         this.limits = limits;
-        this.figures = figures;
+        this.metrics = metrics;
         this.timeouts = timeouts;
         this.clock = clock;
     }
@@ -50,7 +50,7 @@ public final class LiveReads {
     }
 
     public void tick(long nowNs) {
-        if (++ticks % TICKS_A_TURN == 0) {
+        if (++ticks % TICKS_PER_CHECK == 0) {
             List.copyOf(waiting).forEach(read -> read.tick(nowNs));
         }
     }
@@ -58,13 +58,13 @@ public final class LiveReads {
     /** Ends the oldest read and its connection, to make room for a new connection. False if there is none. */
     public boolean makesRoom() {
         Optional<LiveRead> oldest = waiting.stream().findFirst();
-        oldest.ifPresent(LiveRead::sendAway);
+        oldest.ifPresent(LiveRead::endAndDisconnect);
         return oldest.isPresent();
     }
 
     /** Ends all reads. Their clients resume with their offsets. */
     public void stop() {
         stopping = true;
-        List.copyOf(waiting).forEach(LiveRead::sendAway);
+        List.copyOf(waiting).forEach(LiveRead::endAndDisconnect);
     }
 }

@@ -5,20 +5,20 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import java.util.List;
 
 /** {@code live=long-poll}: a read that waits if it finds nothing. The subscription only ends the wait, and a second read makes the response. */
 final class LongPoll extends LiveRead {
-    LongPoll(Asked asked, LiveReads all) {
+    LongPoll(Request asked, LiveReads all) {
         super(asked, all);
     }
 
     void start() {
-        CatchUp.read(asked, CatchUp.PORTION_BYTES, read -> {
+        CatchUp.read(request, CatchUp.PORTION_BYTES, read -> {
             if (read.hasData() || reader.isClosed()) {
                 respond(read);
-            } else if (!exchange.answered()) {
+            } else if (!exchange.hasEnded()) {
                 follow(all.timeouts.longPollMs());
             }
         });
@@ -26,7 +26,7 @@ final class LongPoll extends LiveRead {
 
     @Override
     void end() {
-        CatchUp.read(asked, CatchUp.PORTION_BYTES, this::respond);
+        CatchUp.read(request, CatchUp.PORTION_BYTES, this::respond);
     }
 
     private void respond(CatchUp read) {
@@ -35,7 +35,7 @@ final class LongPoll extends LiveRead {
         }
         if (read.hasData()) {
             read.respond();
-            all.figures.gave(read.events());
+            all.metrics.countDelivered(read.events());
         } else {
             read.respondWithout();
         }

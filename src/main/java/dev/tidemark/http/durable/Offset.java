@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * A gap may contain events, or lie between two adjacent ids. So the end of a gap can't serve as the position to resume from.
  *
- * @param told the end of the gap that was reported to the reader; null if there is none ahead
+ * @param reportedGapEnd the end of the gap that was reported to the reader; null if there is none ahead
  */
-record Offset(Cursor cursor, @Nullable Position told) {
+record Offset(Cursor cursor, @Nullable Position reportedGapEnd) {
     private static final char SEPARATOR = '_';
 
     static Offset at(Generation generation, Position position) {
@@ -55,12 +55,13 @@ record Offset(Cursor cursor, @Nullable Position told) {
     /** Returns the same reader's offset after a later event. */
     Offset movedTo(Position position) {
         return new Offset(
-                new Cursor(cursor.generation(), position), told != null && told.isAfter(position) ? told : null);
+                new Cursor(cursor.generation(), position),
+                reportedGapEnd != null && reportedGapEnd.isAfter(position) ? reportedGapEnd : null);
     }
 
     /** True if this gap was reported to the reader. Compares the cursors' texts, because a text rounds a position that no id can have. */
     boolean passes(Gap gap) {
-        return told != null && text(gap.to()).compareTo(text(told)) <= 0;
+        return reportedGapEnd != null && text(gap.to()).compareTo(text(reportedGapEnd)) <= 0;
     }
 
     private String text(Position position) {
@@ -69,6 +70,6 @@ record Offset(Cursor cursor, @Nullable Position told) {
 
     @Override
     public String toString() {
-        return told == null ? cursor.toString() : cursor.toString() + SEPARATOR + text(told);
+        return reportedGapEnd == null ? cursor.toString() : cursor.toString() + SEPARATOR + text(reportedGapEnd);
     }
 }

@@ -109,7 +109,7 @@ final class Reader {
     }
 
     /** As {@link #take(List, Data, long)}, for a page with gaps. */
-    boolean take(List<Slice> events, List<Gap> gaps, Data data, long enoughBytes) {
+    boolean take(List<Slice> events, List<Gap> gaps, Payloads data, long enoughBytes) {
         Gap first = gaps.stream().filter(this::stopsAt).findFirst().orElse(null);
         boolean isFull = take(first == null ? events : Slice.through(events, first.from()), data, enoughBytes);
         if (first != null && !isFull) {
@@ -123,7 +123,7 @@ final class Reader {
      *
      * @return true if events are left, because the data has enough bytes and an append has ended
      */
-    boolean take(List<Slice> events, Data data, long enoughBytes) {
+    boolean take(List<Slice> events, Payloads data, long enoughBytes) {
         for (Slice slice : events) {
             if (take(slice, data, enoughBytes)) {
                 return true;
@@ -132,7 +132,7 @@ final class Reader {
         return false;
     }
 
-    private boolean take(Slice slice, Data data, long enoughBytes) {
+    private boolean take(Slice slice, Payloads data, long enoughBytes) {
         Chunk chunk = slice.chunk();
         int from = Math.max(slice.from(), chunk.firstAfter(offset.position()));
         int i = from;
@@ -188,8 +188,8 @@ final class Reader {
     }
 
     /** Creates empty data of the stream's content type. */
-    Data data() {
-        return new Data(isJson);
+    Payloads data() {
+        return new Payloads(isJson);
     }
 
     /** Translates a failure for the protocol, in which an offset after the stream's end is a bad request. */

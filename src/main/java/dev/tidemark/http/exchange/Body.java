@@ -1,6 +1,6 @@
 package dev.tidemark.http.exchange;
 
-import dev.tidemark.edge.Intake;
+import dev.tidemark.edge.BackPressure;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.Parameters;
 import dev.tidemark.ingest.BodyMemory;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Body {
     /** Largest unwanted body that is read and discarded. A larger one closes the connection. */
-    private static final long READ_AWAY_MAX = 256 << 10;
+    private static final long DRAINED_BYTES_MAX = 256 << 10;
     /** Largest body that may come with a request that needs none. */
     private static final int DISCARDED_BYTES_MAX = 64 << 10;
     /** Least speed of a body. A slower body lags its schedule more and more, until it is refused. */
@@ -70,9 +70,9 @@ public final class Body {
     }
 
     /** True if the connection can't be used again because of what is left of the body. */
-    boolean costsTheConnection() {
+    boolean preventsReuse() {
         boolean notSent = expectsContinue() && !continueSent;
-        return isUnderWay() && (notSent || declaredLength < 0 || declaredLength > READ_AWAY_MAX);
+        return isUnderWay() && (notSent || declaredLength < 0 || declaredLength > DRAINED_BYTES_MAX);
     }
 
     // ---- a wanted body
@@ -116,19 +116,19 @@ public final class Body {
     }
 
     private void take(Buffer piece, BodyMemory.Share own, String limit, long bytesMax) {
-        if (over || exchange.answered()) {
+        if (over || exchange.hasEnded()) {
             return;
         }
         Buffer before = collected;
         if (piece.length() + (before == null ? 0L : before.length()) > bytesMax) {
             refuse(tooLarge(limit, bytesMax));
-        } else if (!own.arrived(piece.length(), onTimeSince(exchange.nowNs())) || !isKept(piece)) {
+        } else if (!own.arrived(piece.length(), onTimeSince(exchange.nowNs())) || !tryAppend(piece)) {
             refuseForOthers();
         }
     }
 
     /** Appends a piece to the collected bytes. Returns false if the heap has no room for the result. */
-    private boolean isKept(Buffer piece) {
+    private boolean tryAppend(Buffer piece) {
         Buffer before = collected;
         try {
             collected =
@@ -159,7 +159,7 @@ public final class Body {
             return;
         }
         over = true;
-        if (exchange.answered()) {
+        if (exchange.hasEnded()) {
             release();
         } else {
             Buffer all = collected == null ? Buffer.buffer() : collected;
@@ -201,7 +201,7 @@ public final class Body {
 
     private void refuse(Problem problem) {
         forget();
-        exchange.noteFailure(problem);
+        exchange.logFailure(problem);
         exchange.refuseAndClose(ProblemJson.of(problem));
     }
 
@@ -232,7 +232,7 @@ public final class Body {
             return;
         }
         forget();
-        if (!(cause instanceof HttpClosedException) && !exchange.answered()) {
+        if (!(cause instanceof HttpClosedException) && !exchange.hasEnded()) {
             exchange.refuseAndClose(
                     ProblemJson.of(HttpProblem.MALFORMED, "the body's chunks are malformed; nothing was stored"));
             exchange.peer.channel.flush();
@@ -240,7 +240,7 @@ public final class Body {
     }
 
     /** Reads and discards the rest of the body. */
-    void readAway(Handler<Void> ended) {
+    void discardRest(Handler<Void> ended) {
         forget();
         request.handler(null);
         request.exceptionHandler(e -> {});
@@ -258,7 +258,7 @@ public final class Body {
     void tick(long nowNs, long msMax) {
         BodyMemory.Share own = share;
         if (waitsSinceNs == 0 || own == null) {
-            if (behindNs(nowNs) >= msMax * 1_000_000) {
+            if (lagNs(nowNs) >= msMax * 1_000_000) {
                 exchange.refuseAndClose(ProblemJson.of(
                         HttpProblem.REQUEST_TIMEOUT,
                         "the body is " + msMax + " ms behind what it may take; nothing was stored"));
@@ -266,9 +266,9 @@ public final class Body {
             return;
         }
         onTimeNs = nowNs;
-        Intake intake = exchange.peer.intake;
-        boolean mayGoOn = intake.bodyComes(declaredLength) ? own.mayBegin(declaredLength) : intake.inputEnded;
-        if (over || exchange.answered() || mayGoOn) {
+        BackPressure intake = exchange.peer.intake;
+        boolean mayGoOn = intake.bodyIsArriving(declaredLength) ? own.mayBegin(declaredLength) : intake.inputEnded;
+        if (over || exchange.hasEnded() || mayGoOn) {
             waitNoMore();
         } else if (nowNs - waitsSinceNs >= msMax * 1_000_000) {
             refuseForOthers();
@@ -290,7 +290,7 @@ public final class Body {
     }
 
     /** Time by which the body lags its schedule, because it has stalled or arrives too slowly; 0 if nothing is to come, or if the body waits for room. */
-    long behindNs(long nowNs) {
+    long lagNs(long nowNs) {
         return isUnderWay() && waitsSinceNs == 0 ? nowNs - onTimeSince(nowNs) : 0;
     }
 }

@@ -2,8 +2,8 @@ package dev.tidemark.http.exchange;
 
 import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.Caller;
+import dev.tidemark.edge.BackPressure;
 import dev.tidemark.edge.Connections;
-import dev.tidemark.edge.Intake;
 import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.runtime.Clock;
@@ -34,11 +34,11 @@ public final class ClientConnection implements Connections.Peer {
 
     public final HttpConnection connection;
     public final Channel channel;
-    public final Intake intake;
+    public final BackPressure intake;
     private String identity;
     String address;
     /** Called when a response has ended, or the rest of a body was discarded. */
-    final Handler<Void> answered = v -> goOnOrClose();
+    final Handler<Void> onResponseEnd = v -> goOnOrClose();
     /** The last {@code Host} that was checked on this connection and accepted. */
     @Nullable
     public String checkedHost;
@@ -69,7 +69,7 @@ public final class ClientConnection implements Connections.Peer {
         address = remote == null ? "" : remote.hostAddress();
         identity = address + "#" + NUMBERS.incrementAndGet();
         sinceNs = clock.monotonicNs();
-        intake = new Intake(channel, connections, this::inputEnded);
+        intake = new BackPressure(channel, connections, this::inputEnded);
         output = new OutputWatch(intake, timeouts.pingMs(), timeouts.pongMs());
     }
 
@@ -79,7 +79,7 @@ public final class ClientConnection implements Connections.Peer {
     }
 
     /** Adopts the {@link #identity} of a client whose request another node forwards over this connection. */
-    public void standsFor(String client) {
+    public void setForwardedClient(String client) {
         identity = client;
         address = client.substring(0, Math.max(0, client.lastIndexOf('#')));
     }
@@ -88,7 +88,7 @@ public final class ClientConnection implements Connections.Peer {
 
     public void begin(Exchange begun) {
         exchange = begun;
-        begun.response.endHandler(begun.countsBytes() ? v -> countBytes(begun) : answered);
+        begun.response.endHandler(begun.countsBytes() ? v -> countBytes(begun) : onResponseEnd);
     }
 
     /** Returns the caller for a request's token. The result is cached, because the requests of one connection mostly have the same token. */
@@ -116,7 +116,7 @@ public final class ClientConnection implements Connections.Peer {
     private void goOnOrClose() {
         intake.keepsEvents(0);
         if (!ending()) {
-            intake.goOn();
+            intake.resumeDecoding();
         } else if (!busy()) {
             close();
         }
@@ -125,7 +125,7 @@ public final class ClientConnection implements Connections.Peer {
     /** Records that the client sends nothing more. A running request still gets its response. */
     private void inputEnded() {
         Exchange last = exchange;
-        if (last == null || last.answered()) {
+        if (last == null || last.hasEnded()) {
             close();
         } else {
             closeSoon();
@@ -147,7 +147,7 @@ public final class ClientConnection implements Connections.Peer {
         if (current == null) {
             return Math.max(1, nowNs - sinceNs);
         }
-        return current.done() ? 1 : current.body.behindNs(nowNs);
+        return current.done() ? 1 : current.body.lagNs(nowNs);
     }
 
     // ---- the end
@@ -207,7 +207,7 @@ public final class ClientConnection implements Connections.Peer {
     /** Closes the connection after the linger time, which begins at the end of the response. */
     private void tickLingering(long nowNs) {
         Exchange last = exchange;
-        if (last != null && !last.answered()) {
+        if (last != null && !last.hasEnded()) {
             sinceNs = nowNs;
             last.tick(nowNs, timeouts.bodyMs());
         } else if (isOver(sinceNs, timeouts.lingerMs(), nowNs)) {
@@ -233,7 +233,7 @@ public final class ClientConnection implements Connections.Peer {
     private boolean isStuck(long nowNs) {
         Exchange current = exchange;
         boolean mustRead = current == null || ending() || !current.isFollowed();
-        return output.isStuck(current != null && current.isAnswering(), mustRead, nowNs);
+        return output.isStuck(current != null && current.isResponding(), mustRead, nowNs);
     }
 
     private static boolean isOver(long sinceNs, long ms, long nowNs) {

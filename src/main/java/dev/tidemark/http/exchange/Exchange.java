@@ -50,7 +50,7 @@ public final class Exchange {
     public final Body body;
     public RequestTarget target = RequestTarget.HOME;
     /** Name of the route that handles the request, for {@code /metrics}. */
-    public String route = HttpFigures.NO_ROUTE;
+    public String route = HttpMetrics.NO_ROUTE;
 
     /** Called if the client closes its sending side before the response has ended. Set only for responses that would never end. */
     @Nullable
@@ -75,7 +75,7 @@ public final class Exchange {
     /** True if the response is written in pieces. */
     private boolean begun;
 
-    private @Nullable GzipAnswer gzip;
+    private @Nullable GzipResponse gzip;
 
     /** A fallback that can respond in another way, such as by forwarding the request. */
     public interface Detour {
@@ -105,7 +105,7 @@ public final class Exchange {
 
     /** The caller, identified by the request's token. */
     public Caller caller() {
-        return edge.access.isOpen() ? edge.access.caller(null) : peer.caller(edge.access, shownToken());
+        return edge.access.isOpen() ? edge.access.caller(null) : peer.caller(edge.access, requestToken());
     }
 
     /** The caller, identified by a token that the client has sent later on the same connection. */
@@ -113,8 +113,8 @@ public final class Exchange {
         return edge.access.caller(token);
     }
 
-    private @Nullable String shownToken() {
-        return ShownToken.of(
+    private @Nullable String requestToken() {
+        return RequestToken.of(
                 onlyHeader(RequestHeader.AUTHORIZATION), request.getHeader(RequestHeader.WEBSOCKET_PROTOCOL));
     }
 
@@ -125,7 +125,7 @@ public final class Exchange {
      */
     public StreamName permitted(Right needed) {
         StreamName name = target.stream();
-        caller().must(needed, name);
+        caller().require(needed, name);
         checkTraffic();
         return name;
     }
@@ -158,7 +158,7 @@ public final class Exchange {
 
     void tick(long nowNs, long bodyMsMax) {
         body.tick(nowNs, bodyMsMax);
-        if (detour != null && !answered()) {
+        if (detour != null && !hasEnded()) {
             detour.tick(nowNs);
         }
     }
@@ -170,23 +170,23 @@ public final class Exchange {
     // ---- the state of the response
 
     /** True if the response has ended, or the client has disconnected. */
-    public boolean answered() {
+    public boolean hasEnded() {
         return response.ended() || response.closed();
     }
 
     /** True if the response has begun and not ended. */
-    public boolean isAnswering() {
-        return response.headWritten() && !answered();
+    public boolean isResponding() {
+        return response.headWritten() && !hasEnded();
     }
 
     /** True if the response goes to a follower, which may read as slowly as it likes. */
     boolean isFollowed() {
-        return isAnswering() && onInputEnd != null;
+        return isResponding() && onInputEnd != null;
     }
 
     /** True if neither the response nor the request's body is under way any more. */
     boolean done() {
-        return answered() && (!body.isUnderWay() || response.closed());
+        return hasEnded() && (!body.isUnderWay() || response.closed());
     }
 
     /** Runs {@code then} if the client leaves before the response has ended. */
@@ -200,7 +200,7 @@ public final class Exchange {
 
     void inputEnded() {
         body.inputEnded();
-        if (onInputEnd != null && !answered()) {
+        if (onInputEnd != null && !hasEnded()) {
             guard(onInputEnd);
         }
     }
@@ -213,14 +213,15 @@ public final class Exchange {
             refuse(peer.intake.clients().refusal(MemoryUse.RESPONSES));
             return;
         }
-        answer(status, Accept.JSON.mediaType, json.ascii("\n").buffer());
+        respondWith(status, Accept.JSON.mediaType, json.ascii("\n").buffer());
     }
 
-    public void answer(int status, CharSequence contentType, Buffer content) {
-        if (!answered()) {
+    public void respondWith(int status, CharSequence contentType, Buffer content) {
+        if (!hasEnded()) {
             head(status, contentType);
-            GzipAnswer packed =
-                    compressible && status == 200 && GzipAnswer.suits(contentType) ? compress(content.length()) : null;
+            GzipResponse packed = compressible && status == 200 && GzipResponse.suits(contentType)
+                    ? compress(content.length())
+                    : null;
             if (packed == null) {
                 var unused = end(content);
             } else {
@@ -236,7 +237,7 @@ public final class Exchange {
 
     /** Responds with content of which clients may keep a copy, as {@code caching} says. */
     public void document(int status, CharSequence contentType, CharSequence caching, Buffer content) {
-        if (!answered()) {
+        if (!hasEnded()) {
             head(status, contentType);
             response.headers().set(HttpHeaders.CACHE_CONTROL, caching);
             var unused = end(content);
@@ -253,7 +254,7 @@ public final class Exchange {
      * event loop.
      */
     public JsonOut buffer(long bytes) {
-        return edge.answers.lend(bytes);
+        return edge.responseBuffer.lend(bytes);
     }
 
     /** Sends a response without content. */
@@ -262,7 +263,7 @@ public final class Exchange {
     }
 
     private void empty(int status, CharSequence caching) {
-        if (!answered()) {
+        if (!hasEnded()) {
             head(status, Accept.JSON.mediaType);
             response.headers().remove(HttpHeaders.CONTENT_TYPE).set(HttpHeaders.CACHE_CONTROL, caching);
             closeIfMust();
@@ -272,8 +273,8 @@ public final class Exchange {
 
     /** Sets the status, and the headers that every response has. */
     private void head(int status, CharSequence contentType) {
-        edge.figures.answered(route, status);
-        noteStatus(status);
+        edge.metrics.countResponse(route, status);
+        recordStatus(status);
         response.setStatusCode(status);
         var headers = response.headers();
         headers.set(HttpHeaders.CONTENT_TYPE, contentType);
@@ -282,10 +283,10 @@ public final class Exchange {
     }
 
     /** Begins to compress, if the route and the client want that. Decides once. */
-    private @Nullable GzipAnswer compress(long length) {
+    private @Nullable GzipResponse compress(long length) {
         boolean may = compressible;
         compressible = false;
-        return may ? GzipAnswer.begin(this, edge.compressor, length) : null;
+        return may ? GzipResponse.begin(this, edge.compressor, length) : null;
     }
 
     private Future<Void> end(Buffer content) {
@@ -305,7 +306,7 @@ public final class Exchange {
      * @return false if there is nothing to write, because the client is gone or asked for the head only
      */
     public boolean begin(Accept form, long length) {
-        if (answered()) {
+        if (hasEnded()) {
             return false;
         }
         begun = true;
@@ -348,20 +349,20 @@ public final class Exchange {
     }
 
     /** Counts the heap that the response keeps from now on, until its end at the latest. */
-    public void keeps(long bytes) {
-        if (!answered()) {
+    public void countRetained(long bytes) {
+        if (!hasEnded()) {
             peer.intake.keepsEvents(bytes);
         }
     }
 
-    /** Reads a page of about this many bytes of JSON, when there is room for it. The result's handler must count what it {@link #keeps}. */
+    /** Reads a page of about this many bytes of JSON, when there is room for it. The result's handler must count what it {@link #countRetained}. */
     public <T> Future<T> page(long jsonBytes, int members, Supplier<Future<T>> read) {
-        return peer.intake.withRoom(peer.intake.clients().pageBytes(jsonBytes, members), isAnswering(), read);
+        return peer.intake.withRoom(peer.intake.clients().pageBytes(jsonBytes, members), isResponding(), read);
     }
 
     /** Writes a piece, and runs {@code next} when the client is ready for more. The first piece begins the response, if that wasn't done. */
     public void piece(Accept form, JsonOut piece, Runnable next) {
-        if (answered() || (!begun && !begin(form, -1))) {
+        if (hasEnded() || (!begun && !begin(form, -1))) {
             return;
         }
         write(piece, () -> whenWritable(next));
@@ -369,11 +370,11 @@ public final class Exchange {
 
     private void write(JsonOut piece, Runnable then) {
         if (gzip != null) {
-            gzip.write(edge.answers.lasting(piece), piece.length(), then);
+            gzip.write(edge.responseBuffer.detached(piece), piece.length(), then);
             return;
         }
         if (piece.length() > 0) {
-            write(edge.answers.lasting(piece, peer.channel.alloc()));
+            write(edge.responseBuffer.detached(piece, peer.channel.alloc()));
         }
         then.run();
     }
@@ -391,7 +392,7 @@ public final class Exchange {
 
     /** Ends a response with its last piece, which may be its only one. */
     public void last(Accept form, JsonOut piece) {
-        if (answered()) {
+        if (hasEnded()) {
             return;
         }
         if (!begun) {
@@ -399,9 +400,9 @@ public final class Exchange {
             gzip = compress(piece.length());
         }
         if (gzip == null) {
-            send(edge.answers.lasting(piece, peer.channel.alloc()), isAnswering() ? response::end : this::end);
+            send(edge.responseBuffer.detached(piece, peer.channel.alloc()), isResponding() ? response::end : this::end);
         } else {
-            gzip.end(edge.answers.lasting(piece), piece.length());
+            gzip.end(edge.responseBuffer.detached(piece), piece.length());
         }
     }
 
@@ -435,14 +436,14 @@ public final class Exchange {
     }
 
     /** Logs a failure, if the request is an append and begins an episode of refusals. */
-    public void noteFailure(Throwable failure) {
+    public void logFailure(Throwable failure) {
         if (isAppend()) {
             edge.connections.refusals.appendFailed(failure);
         }
     }
 
     /** Ends the logged episodes of refusals, if this status is that of a stored append. */
-    public void noteStatus(int status) {
+    public void recordStatus(int status) {
         RefusalLog refusals = edge.connections.refusals;
         if (refusals.awaitsSuccess() && status >= 200 && status <= 204 && isAppend()) {
             refusals.appendSucceeded();
@@ -460,20 +461,20 @@ public final class Exchange {
     }
 
     private void refuse(ProblemJson problem, @Nullable Throwable failure) {
-        if (isAnswering()) {
+        if (isResponding()) {
             peer.close();
             return;
         }
         Detour other = detour;
         detour = null;
-        if (answered() || (other != null && other.takes(problem))) {
+        if (hasEnded() || (other != null && other.takes(problem))) {
             return;
         }
         if (failure != null) {
-            noteFailure(failure);
+            logFailure(failure);
         }
         problem.writeHeaders(response.headers());
-        Runnable respond = () -> answer(problem.status(), PROBLEM, problem.body());
+        Runnable respond = () -> respondWith(problem.status(), PROBLEM, problem.body());
         if (ForbiddenProducers.mustWait(this, problem)) {
             VertxLoops.of(context).schedule(ForbiddenProducers.PAUSE_MS, respond);
         } else {
@@ -489,7 +490,7 @@ public final class Exchange {
 
     /** Records that the connection is a WebSocket now. */
     public void upgraded() {
-        edge.figures.answered(route, 101);
+        edge.metrics.countResponse(route, 101);
         edge.forget(peer);
     }
 
@@ -508,18 +509,18 @@ public final class Exchange {
         peer.channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         edge.forget(peer);
         early.accept(peer.channel.pipeline().get(RequestDecoder.class).takeRest());
-        return request.toNetSocket().onSuccess(bare -> peer.intake.goOn());
+        return request.toNetSocket().onSuccess(bare -> peer.intake.resumeDecoding());
     }
 
     /** Closes the connection after this response, if the connection can't be used again. */
     private void closeIfMust() {
-        if (!peer.ending() && !body.costsTheConnection()) {
+        if (!peer.ending() && !body.preventsReuse()) {
             return;
         }
         response.headers().set(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         peer.closeSoon();
         if (body.isUnderWay()) {
-            body.readAway(peer.answered);
+            body.discardRest(peer.onResponseEnd);
         }
     }
 
@@ -563,7 +564,7 @@ public final class Exchange {
 
     /** Runs a step after the other waiting work of this event loop. */
     public void later(Runnable step) {
-        VertxLoops.inTurn(context, () -> guard(step));
+        VertxLoops.runSlice(context, () -> guard(step));
     }
 
     /** Runs a step of a route. The client gets an exception of the step as its response. */

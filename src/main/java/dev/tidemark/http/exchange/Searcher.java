@@ -17,8 +17,8 @@ public final class Searcher implements Search.Client {
     }
 
     /** Returns a client that counts as connected until its request has a response or is abandoned. */
-    public static Search.Client whileUnanswered(Exchange exchange) {
-        return new Searcher(exchange, () -> !exchange.answered());
+    public static Search.Client untilResponseEnds(Exchange exchange) {
+        return new Searcher(exchange, () -> !exchange.hasEnded());
     }
 
     /** Creates the search of a read or a tail, which stops when the request has a response or is abandoned. */
@@ -27,8 +27,8 @@ public final class Searcher implements Search.Client {
                 reads,
                 name,
                 filter,
-                whileUnanswered(exchange),
-                exchange.edge.searchFigures,
+                untilResponseEnds(exchange),
+                exchange.edge.searchMetrics,
                 exchange.peer.intake.clients());
     }
 
@@ -40,7 +40,7 @@ public final class Searcher implements Search.Client {
                 name,
                 filter,
                 new Searcher(exchange, isThere),
-                exchange.edge.searchFigures,
+                exchange.edge.searchMetrics,
                 exchange.peer.intake.clients());
     }
 
@@ -50,7 +50,7 @@ public final class Searcher implements Search.Client {
     }
 
     @Override
-    public boolean isThere() {
+    public boolean isConnected() {
         return isThere.getAsBoolean();
     }
 

@@ -30,7 +30,7 @@ final class AwaitedStream {
     static void await(FollowSession session, SubscribeRequest request, Consumer<SubscribeRequest> subscribe) {
         if (!session.resumes) {
             SubscribeRequest all = fromFirst(request);
-            session.whenAbsent = new AwaitedStream(session, () -> subscribe.accept(all))::lookLater;
+            session.whenAbsent = new AwaitedStream(session, () -> subscribe.accept(all))::pollLater;
         }
     }
 
@@ -38,7 +38,7 @@ final class AwaitedStream {
         return new SubscribeRequest("earliest", -1, request.view(), request.closeOnGap(), request.slow());
     }
 
-    private void lookLater() {
+    private void pollLater() {
         loop.schedule(pauseMs, () -> {
             if (!session.isOver()) {
                 subscribe.run();

@@ -26,7 +26,7 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
     /** The session on the socket. Called outside any context of Vert.x. */
     interface Receiver {
         /** Acts on a message; false if its type is unknown. */
-        boolean obeys(String type, Map<String, @Nullable Object> message);
+        boolean handleMessage(String type, Map<String, @Nullable Object> message);
 
         /** Describes the known messages, for an error's text. */
         String allowed();
@@ -56,7 +56,7 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         if (message instanceof TextWebSocketFrame text) {
-            obey(text.text());
+            dispatch(text.text());
             ReferenceCountUtil.release(message);
         } else if (message instanceof BinaryWebSocketFrame) {
             refuse(WebSocketCloseStatus.INVALID_MESSAGE_TYPE, "binary messages aren't understood; send text");
@@ -66,12 +66,12 @@ final class ClientMessages extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void obey(String text) {
+    private void dispatch(String text) {
         if (over) {
             return;
         }
         Map<String, @Nullable Object> message = fields(text);
-        if (!(message.get("type") instanceof String type && session.obeys(type, message))) {
+        if (!(message.get("type") instanceof String type && session.handleMessage(type, message))) {
             complain();
         }
     }

@@ -26,7 +26,7 @@ public final class ConsumerRoutes {
     /** Most events that a socket holds. Their ids then fit into one message of the client, even in their longest form. */
     private static final int HELD_MAX = 1_000;
 
-    private static final long TURN_NS = 250_000_000;
+    private static final long TICK_NS = 250_000_000;
     private static final String STOPPING = "the server is stopping";
 
     private final Backend backend;
@@ -40,7 +40,7 @@ public final class ConsumerRoutes {
     /** All open sockets, including refused ones until they are closed. */
     private final Set<WebSocketOutput> sockets = new HashSet<>();
 
-    private long turnNs;
+    private long tickedNs;
     private boolean stopping;
 
     public ConsumerRoutes(Backend backend, FollowRoutes follow, ClientLimits limits, HttpOptions options, Clock clock) {
@@ -50,7 +50,7 @@ public final class ConsumerRoutes {
         this.options = options;
         this.clock = clock;
         calls = new GroupCalls(clock);
-        turnNs = clock.monotonicNs();
+        tickedNs = clock.monotonicNs();
     }
 
     /** Handles a take over HTTP. A take that may wait counts against the client's limit of subscriptions. */
@@ -82,7 +82,7 @@ public final class ConsumerRoutes {
         follow.upgrade(exchange, (socket, output) -> {
             sockets.add(output);
             try {
-                ConsumerSession.Terms terms = terms(exchange);
+                ConsumerSession.Options terms = terms(exchange);
                 String client = exchange.client();
                 limits.subscribe(client);
                 ConsumerSession session = new ConsumerSession(
@@ -101,9 +101,9 @@ public final class ConsumerRoutes {
         });
     }
 
-    private ConsumerSession.Terms terms(Exchange exchange) {
+    private ConsumerSession.Options terms(Exchange exchange) {
         Caller caller = exchange.caller();
-        caller.must(Right.CONSUME, exchange.target.stream());
+        caller.require(Right.CONSUME, exchange.target.stream());
         GroupId group = GroupRequest.group(exchange.target);
         Parameters parameters = Parameters.of(exchange.target.query(), WEB_SOCKET);
         String consumer = parameters.text("consumer");
@@ -112,7 +112,7 @@ public final class ConsumerRoutes {
                     "consumer", "parameter 'consumer' is missing: any name that tells this worker from others");
         }
         GroupLimits.checkName("consumer", consumer);
-        return new ConsumerSession.Terms(
+        return new ConsumerSession.Options(
                 caller,
                 group,
                 consumer,
@@ -126,10 +126,10 @@ public final class ConsumerRoutes {
     }
 
     public void tick(long nowNs) {
-        if (nowNs - turnNs < TURN_NS) {
+        if (nowNs - tickedNs < TICK_NS) {
             return;
         }
-        turnNs = nowNs;
+        tickedNs = nowNs;
         calls.repeat();
         List.copyOf(takes).forEach(WaitingTake::checkRight);
         sockets.removeIf(socket -> !socket.isOpen());

@@ -55,40 +55,40 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private static final int TAKE_BYTES_MAX = 256 << 10;
     /** Most messages and ids together that may wait for their responses. */
-    private static final int UNANSWERED_MAX = 20_000;
+    private static final int PENDING_WEIGHT_MAX = 20_000;
     /** Time that a full socket may be silent before the group is asked what the consumer still holds. */
     private static final long FULL_NS = 1_000_000_000;
 
     /** @param max most events that the socket holds */
-    record Terms(Caller caller, GroupId group, String consumer, int max, long heartbeatMs) {}
+    record Options(Caller caller, GroupId group, String consumer, int max, long heartbeatMs) {}
 
     /**
      * The pending response to one message.
      *
-     * @param weight the message's part of {@link #UNANSWERED_MAX}
+     * @param weight the message's part of {@link #PENDING_WEIGHT_MAX}
      */
-    private record Answer(Future<JsonOut> message, int weight) {}
+    private record PendingResponse(Future<JsonOut> message, int weight) {}
 
     private final WebSocketOutput output;
     private final Groups groups;
     private final GroupCalls calls;
     private final Clock clock;
-    private final Terms terms;
+    private final Options terms;
     private final Runnable whenOver;
     private final ContextInternal context = ContextInternal.current();
 
     /** The events that were sent, and that the client hasn't acknowledged, released, postponed or rejected. */
     private final Set<Position> held = new HashSet<>();
 
-    private final Queue<Answer> answers = new ArrayDeque<>();
-    private int unanswered;
+    private final Queue<PendingResponse> responses = new ArrayDeque<>();
+    private int pendingWeight;
     /** Releases, postponements and rejections under way. In an ordered group, no take may overtake one. */
     private int refusals;
     /** The ticket of the take under way; 0 if there is none. */
     private long ticket;
 
     private boolean greeted;
-    private boolean looking;
+    private boolean isCheckingHeld;
     private boolean hasLeft;
 
     /** True once the group is done with a finished stream. The socket closes when the client has all its responses. */
@@ -100,7 +100,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     /** @param whenOver runs once, at the end of the session */
     ConsumerSession(
-            WebSocketOutput output, Groups groups, GroupCalls calls, Clock clock, Terms terms, Runnable whenOver) {
+            WebSocketOutput output, Groups groups, GroupCalls calls, Clock clock, Options terms, Runnable whenOver) {
         this.output = output;
         this.groups = groups;
         this.calls = calls;
@@ -148,7 +148,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
                 .value(TYPES)
                 .ascii("}"));
         greeted = true;
-        sendAnswers();
+        sendResponses();
     }
 
     private void send(JsonOut message) {
@@ -213,7 +213,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
             output.write(frames(taken));
         }
         finished = taken.finished();
-        context.runOnContext(v -> sendAnswers());
+        context.runOnContext(v -> sendResponses());
     }
 
     /** Records the events as held, and encodes each as a frame. */
@@ -238,14 +238,14 @@ final class ConsumerSession implements ClientMessages.Receiver {
     }
 
     /** Forgets the held events that have become due, or that another client has acknowledged. Otherwise the socket would stay full. */
-    private void lookAtHeld() {
-        looking = true;
+    private void checkHeld() {
+        isCheckingHeld = true;
         long takenNs = lastTakenNs;
-        call(() -> stillHeld(GroupLimits.KEPT_MAX), ids -> {
+        call(() -> stillHeld(GroupLimits.TRACKED_MAX), ids -> {
             if (takenNs == lastTakenNs) {
                 held.retainAll(new HashSet<>(ids));
             }
-            looking = false;
+            isCheckingHeld = false;
             lastTakenNs = clock.monotonicNs();
             takeIfFree();
         });
@@ -254,10 +254,10 @@ final class ConsumerSession implements ClientMessages.Receiver {
     // ---- the client's actions
 
     @Override
-    public boolean obeys(String type, Map<String, @Nullable Object> message) {
+    public boolean handleMessage(String type, Map<String, @Nullable Object> message) {
         boolean known = TYPES.contains(type);
         if (known) {
-            context.dispatch(() -> obey(type, new GroupRequest(message)));
+            context.dispatch(() -> applyMessage(type, new GroupRequest(message)));
         }
         return known;
     }
@@ -267,19 +267,19 @@ final class ConsumerSession implements ClientMessages.Receiver {
         return "objects with ids and the type ack, release, postpone, extend, reject or retry, or with the type leave";
     }
 
-    private void obey(String name, GroupRequest request) {
+    private void applyMessage(String name, GroupRequest request) {
         if (!isPermitted()) {
             return;
         }
-        if (unanswered >= UNANSWERED_MAX) {
-            fail(Problem.overloaded("more than " + UNANSWERED_MAX + " messages and ids wait for their answers"));
+        if (pendingWeight >= PENDING_WEIGHT_MAX) {
+            fail(Problem.overloaded("more than " + PENDING_WEIGHT_MAX + " messages and ids wait for their answers"));
             return;
         }
         Verb verb = VERBS.get(name);
         Future<Groups.Settled> settled;
         int weight = 1;
         try {
-            terms.caller().must(verb == Verb.RETRY ? Right.MANAGE : Right.CONSUME, terms.group().stream());
+            terms.caller().require(verb == Verb.RETRY ? Right.MANAGE : Right.CONSUME, terms.group().stream());
             Settle settle = verb == null ? leave(request) : request.settle(verb, terms.consumer());
             weight += settle.ids() == null ? 0 : settle.ids().size();
             settled = apply(settle);
@@ -289,9 +289,9 @@ final class ConsumerSession implements ClientMessages.Receiver {
         Future<JsonOut> message = settled.map(
                         done -> GroupJson.settled("{\"type\":\"settled\",\"verb\":\"" + name + "\",", done, request))
                 .otherwise(failure -> refusal(failure, name));
-        unanswered += weight;
-        answers.add(new Answer(message, weight));
-        message.onComplete(done -> sendAnswers());
+        pendingWeight += weight;
+        responses.add(new PendingResponse(message, weight));
+        message.onComplete(done -> sendResponses());
         takeIfFree();
     }
 
@@ -323,13 +323,13 @@ final class ConsumerSession implements ClientMessages.Receiver {
         return problem.message(null);
     }
 
-    private void sendAnswers() {
-        while (greeted && !answers.isEmpty() && answers.element().message().isComplete()) {
-            Answer answer = answers.remove();
-            unanswered -= answer.weight();
+    private void sendResponses() {
+        while (greeted && !responses.isEmpty() && responses.element().message().isComplete()) {
+            PendingResponse answer = responses.remove();
+            pendingWeight -= answer.weight();
             send(answer.message().result());
         }
-        if (finished && answers.isEmpty() && !over) {
+        if (finished && responses.isEmpty() && !over) {
             send(new JsonOut(32).ascii("{\"type\":\"finished\"}"));
             finish();
             output.finished();
@@ -344,8 +344,8 @@ final class ConsumerSession implements ClientMessages.Receiver {
             return;
         }
         takeIfFree();
-        if (!looking && held.size() >= terms.max() && nowNs - lastTakenNs >= FULL_NS) {
-            lookAtHeld();
+        if (!isCheckingHeld && held.size() >= terms.max() && nowNs - lastTakenNs >= FULL_NS) {
+            checkHeld();
         }
         if (nowNs - lastWriteNs >= terms.heartbeatMs() * 1_000_000 && output.writable()) {
             send(new JsonOut(32).ascii("{\"type\":\"heartbeat\"}"));
@@ -355,7 +355,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     /** Ends the session if its token was revoked. False if the session is over. */
     private boolean isPermitted() {
         try {
-            terms.caller().must(Right.CONSUME, terms.group().stream());
+            terms.caller().require(Right.CONSUME, terms.group().stream());
         } catch (Problem missing) {
             fail(missing);
         }
@@ -383,14 +383,14 @@ final class ConsumerSession implements ClientMessages.Receiver {
         withdraw();
         if (!held.isEmpty()) {
             Settle release = new Settle(Verb.RELEASE, terms.consumer(), List.copyOf(held), 0L, "");
-            calls.giveBack(() -> groups.settle(terms.group(), release));
+            calls.releaseEvents(() -> groups.settle(terms.group(), release));
         }
     }
 
     private void withdraw() {
         long taking = ticket;
         if (taking != 0) {
-            calls.giveBack(() -> groups.withdraw(terms.group(), terms.consumer(), taking));
+            calls.releaseEvents(() -> groups.withdraw(terms.group(), terms.consumer(), taking));
         }
     }
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * lists are kept, because the loop serves several streams, and some followers of a stream lag the others a little. Owned by one event loop.
  */
 public final class EncodingCache {
-    private static final int KEPT_MAX = 8;
-    private static final long KEPT_BYTES_MAX = 4 << 20;
+    private static final int CACHED_MAX = 8;
+    private static final long CACHED_BYTES_MAX = 4 << 20;
     /** Size from which lines are shared outside the heap. Fewer bytes are cheaper to copy for each follower. */
     private static final int LARGE_BYTES = 16 << 10;
 
@@ -33,15 +33,15 @@ public final class EncodingCache {
         SERVER_SENT
     }
 
-    private final FollowFigures figures;
+    private final FollowMetrics metrics;
     private final WebSocketFrames compression = new WebSocketFrames();
     /** The encoded lists, most recently used first. */
-    private final Deque<Encoded> kept = new ArrayDeque<>();
+    private final Deque<Encoded> cached = new ArrayDeque<>();
 
-    private long keptBytes;
+    private long cachedBytes;
 
-    public EncodingCache(FollowFigures figures) {
-        this.figures = figures;
+    public EncodingCache(FollowMetrics metrics) {
+        this.metrics = metrics;
     }
 
     /** One list of events, in the forms that were asked for. */
@@ -103,9 +103,9 @@ public final class EncodingCache {
             };
             encoded.forms.put(form, bytes);
             if (form != Form.COMPRESSED_FRAMES && form != Form.COMPRESSED_BATCHES) {
-                figures.encoded.add(Slice.count(events));
+                metrics.encoded.add(Slice.count(events));
             }
-            keptBytes += bytes.readableBytes();
+            cachedBytes += bytes.readableBytes();
             dropOldest();
         }
         return bytes.retainedDuplicate();
@@ -120,36 +120,36 @@ public final class EncodingCache {
 
     @SuppressWarnings("ReferenceEquality") // Subscriber.events promises the same object
     private Encoded of(@Nullable StreamName stream, List<Slice> events) {
-        for (Encoded encoded : kept) {
+        for (Encoded encoded : cached) {
             if (encoded.list == events && Objects.equals(encoded.stream, stream)) {
-                kept.remove(encoded);
-                kept.addFirst(encoded);
+                cached.remove(encoded);
+                cached.addFirst(encoded);
                 return encoded;
             }
         }
         Encoded encoded = new Encoded(stream, events);
-        kept.addFirst(encoded);
+        cached.addFirst(encoded);
         return encoded;
     }
 
     /** Drops the least recently used lists. The newest list stays, however large it is. */
     private void dropOldest() {
-        while (kept.size() > 1 && (kept.size() > KEPT_MAX || keptBytes > KEPT_BYTES_MAX)) {
-            release(kept.removeLast());
+        while (cached.size() > 1 && (cached.size() > CACHED_MAX || cachedBytes > CACHED_BYTES_MAX)) {
+            release(cached.removeLast());
         }
     }
 
     private void release(Encoded encoded) {
         for (ByteBuf bytes : encoded.forms.values()) {
-            keptBytes -= bytes.readableBytes();
+            cachedBytes -= bytes.readableBytes();
             bytes.release();
         }
     }
 
     /** Frees all encoded lists. */
     public void clear() {
-        kept.forEach(this::release);
-        kept.clear();
+        cached.forEach(this::release);
+        cached.clear();
     }
 
     /** Frees everything, for good. */

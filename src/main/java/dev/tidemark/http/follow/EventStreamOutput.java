@@ -67,7 +67,7 @@ final class EventStreamOutput implements ConnectionOutput {
 
     /** Begins the response if necessary. Returns false if the response has ended already. */
     boolean begin() {
-        if (exchange.answered()) {
+        if (exchange.hasEnded()) {
             return false;
         }
         if (!begun) {
@@ -85,7 +85,7 @@ final class EventStreamOutput implements ConnectionOutput {
 
     @Override
     public boolean isOpen() {
-        return !exchange.answered();
+        return !exchange.hasEnded();
     }
 
     @Override
@@ -115,7 +115,7 @@ final class EventStreamOutput implements ConnectionOutput {
 
     /** Responds with 204 to a client that resumes, because only that status stops an {@code EventSource} without an error. */
     @Override
-    public boolean turnsAway() {
+    public boolean refuseResume() {
         boolean resumes = !begun && exchange.request.getHeader("Last-Event-ID") != null;
         if (resumes) {
             exchange.empty(204);

@@ -38,7 +38,7 @@ interface FollowOutput {
     void finished();
 
     /** Keeps a client that resumes after the finish from reconnecting, before anything was written. Returns false if this output can't do that. */
-    default boolean turnsAway() {
+    default boolean refuseResume() {
         return false;
     }
 

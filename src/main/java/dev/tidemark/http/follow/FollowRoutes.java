@@ -14,7 +14,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpProblem;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.exchange.Searcher;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.read.Parking;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
@@ -51,16 +51,16 @@ public final class FollowRoutes {
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
     /** Followers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
-    private static final int TICKS_A_TURN = 3;
+    private static final int TICKS_PER_CHECK = 3;
 
     private static final String STOPPING = "the server is stopping";
 
-    public final FollowFigures figures = new FollowFigures();
+    public final FollowMetrics metrics = new FollowMetrics();
     final Backend backend;
     final ClientLimits limits;
     private final HttpOptions options;
     final Clock clock;
-    private final EncodingCache encodings = new EncodingCache(figures);
+    private final EncodingCache encodings = new EncodingCache(metrics);
     private final SieveCache sieves = new SieveCache();
     private final Set<FollowSession> followers = new HashSet<>();
     private final Set<ManyFollows> shared = new HashSet<>();
@@ -127,7 +127,7 @@ public final class FollowRoutes {
     }
 
     private void opened(Exchange exchange, ServerWebSocket socket, WebSocketOutput output) {
-        FollowSession session = new FollowSession(output, figures, exchange.outputMemory(), clock);
+        FollowSession session = new FollowSession(output, metrics, exchange.outputMemory(), clock);
         socket.closeHandler(v -> session.finish(Closed.CLIENT));
         output.listen(new ClientMessages(output, session));
         start(session, exchange, WEB_SOCKET, null);
@@ -137,13 +137,13 @@ public final class FollowRoutes {
 
     public void eventStream(Exchange exchange) {
         EventStreamOutput output = new EventStreamOutput(exchange, encodings);
-        FollowSession session = new FollowSession(output, figures, exchange.outputMemory(), clock);
+        FollowSession session = new FollowSession(output, metrics, exchange.outputMemory(), clock);
         exchange.onAbandoned(() -> session.finish(Closed.CLIENT));
         exchange.onInputEnd = () -> session.onceCaughtUp(() -> {
             session.finish(Closed.CLIENT);
             output.end();
         });
-        exchange.response.drainHandler(v -> session.wish(Subscription::drained));
+        exchange.response.drainHandler(v -> session.withSubscription(Subscription::drained));
         start(session, exchange, EVENT_STREAM, exchange.onlyHeader("Last-Event-ID"));
     }
 
@@ -164,7 +164,7 @@ public final class FollowRoutes {
 
     /** Checks a request for many streams, and returns the time between heartbeats. */
     private long admitMany(Exchange exchange) {
-        exchange.caller().mustBeKnown();
+        exchange.caller().requireKnown();
         if (stopping) {
             throw new Problem(Problem.Kind.UNAVAILABLE, STOPPING);
         }
@@ -204,7 +204,7 @@ public final class FollowRoutes {
             output.end();
         };
         exchange.response.drainHandler(v -> many.drained());
-        all.forEach(one -> many.obey("subscribe", (Map<?, ?>) one));
+        all.forEach(one -> many.applyMessage("subscribe", (Map<?, ?>) one));
     }
 
     Parking parking(Exchange first) {
@@ -243,7 +243,7 @@ public final class FollowRoutes {
                 session.end(STOPPING);
                 return;
             }
-            Reads reads = MemberRoutes.answering(backend, name, parameters).reads();
+            Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
             var ordinary = subscribing(session, exchange, reads, name, filter);
             Consumer<SubscribeRequest> subscribe = asked -> session.start(ordinary.apply(asked, session));
             if (parameters.flag("wait", false)) {
@@ -310,14 +310,14 @@ public final class FollowRoutes {
         encodings.clear();
         sieves.clear();
         ticks++;
-        if (ticks % TICKS_A_TURN != 0) {
+        if (ticks % TICKS_PER_CHECK != 0) {
             return;
         }
         followers.removeIf(follower -> !follower.isOpen());
         shared.removeIf(many -> many.isOver() && !many.output.isOpen());
-        figures.waitingBytes =
+        metrics.waitingBytes =
                 sockets().mapToLong(WebSocketOutput::waitingBytes).sum();
-        figures.parked = parking == null ? 0 : parking.count();
+        metrics.parked = parking == null ? 0 : parking.count();
         sockets().forEach(socket -> socket.tick(nowNs));
         followers.forEach(follower -> follower.tick(nowNs));
         shared.forEach(many -> many.tick(nowNs));

@@ -14,7 +14,7 @@ import dev.tidemark.event.id.Problem.Kind;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.ProblemJson;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.http.json.SearchJson;
 import dev.tidemark.read.Seam;
@@ -47,7 +47,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Decides if a due heartbeat is sent. A shared connection has its own heartbeats, so its sessions skip those without news. */
     Predicate<Subscription> wantsHeartbeat = running -> true;
 
-    private final FollowFigures figures;
+    private final FollowMetrics metrics;
     private final Clock clock;
     private final ConnectionMemory memory;
     /** True if events were held back because the output memory of all connections is nearly full. */
@@ -75,10 +75,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Runs once, at the end of the session. */
     Runnable whenOver = () -> {};
 
-    FollowSession(FollowOutput output, FollowFigures figures, ConnectionMemory memory, Clock clock) {
+    FollowSession(FollowOutput output, FollowMetrics metrics, ConnectionMemory memory, Clock clock) {
         this.memory = memory;
         this.output = output;
-        this.figures = figures;
+        this.metrics = metrics;
         this.clock = clock;
     }
 
@@ -99,7 +99,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public void hello(StreamId stream, Cursor cursor, Seam seam) {
-        if (seam.isFinishedAt(cursor.position()) && output.turnsAway()) {
+        if (seam.isFinishedAt(cursor.position()) && output.refuseResume()) {
             finish(Closed.FINISHED);
         }
         greeted = true;
@@ -119,7 +119,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         Finish last = seam.finish();
         if (resumes && last != null && last.isReached(cursor.position()) && !over) {
             // A client that doesn't know the message "finished" would reconnect forever. Only a final error stops it.
-            Cursor end = tellFinish(last);
+            Cursor end = sendFinished(last);
             output.fail(
                     ProblemJson.of(new Problem(
                             Kind.FINISHED,
@@ -132,10 +132,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     @Override
     public void events(List<Slice> events) {
         if (!over) {
-            figures.given.add(Slice.count(events));
+            metrics.delivered.add(Slice.count(events));
             lastWriteNs = clock.monotonicNs();
             if (caughtUp && !events.isEmpty() && events.get(0).first().hasTime()) {
-                figures.lag.add((clock.wallMs() - events.get(0).first().ms()) * 1_000_000);
+                metrics.lag.add((clock.wallMs() - events.get(0).first().ms()) * 1_000_000);
             }
             output.events(events, batch);
             endIfFinished(Finish.atEnd(events), Position.MAX);
@@ -145,13 +145,13 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Ends the session once the client has all that the stream will ever have. */
     private void endIfFinished(@Nullable Finish last, Position reached) {
         if (last != null && last.isReached(reached) && !over) {
-            Cursor unused = tellFinish(last);
+            Cursor unused = sendFinished(last);
             output.finished();
         }
     }
 
     /** Sends the message "finished", and returns its cursor. The session is then over, and the caller closes the output. */
-    private Cursor tellFinish(Finish last) {
+    private Cursor sendFinished(Finish last) {
         Cursor cursor = new Cursor(generation, last.id());
         JsonOut json = new JsonOut(320).ascii("{\"type\":\"finished\",\"cursor\":\"" + cursor);
         send("finished", json.ascii("\",\"reason\":").string(last.reason()).ascii("}"), cursor);
@@ -171,7 +171,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         caughtUp = true;
         at("caught_up", cursor);
         // A subscriber that skips may have jumped over the finish.
-        wish(running -> endIfFinished(running.seam().finish(), cursor.position()));
+        withSubscription(running -> endIfFinished(running.seam().finish(), cursor.position()));
         if (onceCaughtUp != null) {
             onceCaughtUp.run();
         }
@@ -231,10 +231,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     // ---- calls from the connection
 
     @Override
-    public boolean obeys(String type, Map<String, @Nullable Object> message) {
+    public boolean handleMessage(String type, Map<String, @Nullable Object> message) {
         switch (type) {
-            case "pause" -> wish(Subscription::pause);
-            case "resume" -> wish(Subscription::resume);
+            case "pause" -> withSubscription(Subscription::pause);
+            case "resume" -> withSubscription(Subscription::resume);
             default -> {
                 return false;
             }
@@ -254,11 +254,11 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public void drained() {
-        wish(Subscription::drained);
+        withSubscription(Subscription::drained);
     }
 
     /** Applies an action to the subscription, if there is one. */
-    void wish(Consumer<Subscription> wish) {
+    void withSubscription(Consumer<Subscription> wish) {
         if (subscription != null) {
             wish.accept(subscription);
         }
@@ -278,8 +278,8 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
      * @throws Problem if the right is missing
      */
     void mustStayPermitted(Caller by, StreamName name) {
-        by.must(Right.READ, name);
-        permission = () -> by.must(Right.READ, name);
+        by.require(Right.READ, name);
+        permission = () -> by.require(Right.READ, name);
     }
 
     void tick(long nowNs) {
@@ -323,7 +323,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Ends the session without sending a message. */
     void finish(Closed reason) {
         if (!over) {
-            figures.closed(reason);
+            metrics.closed(reason);
             whenOver.run();
         }
         Subscription running = subscription;

@@ -1,6 +1,6 @@
 package dev.tidemark.http.follow;
 
-import dev.tidemark.edge.Intake;
+import dev.tidemark.edge.BackPressure;
 import dev.tidemark.http.HttpOptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes WebSocket frames, but only while the client reads what is sent to it. */
 public final class FrameDecoder extends WebSocket13FrameDecoder {
-    private final Intake intake;
+    private final BackPressure intake;
     private BooleanSupplier hasRoom = () -> false;
     private @Nullable LongMessages skipped;
     private boolean isInFrame;
 
-    public FrameDecoder(boolean compression, Intake intake) {
+    public FrameDecoder(boolean compression, BackPressure intake) {
         super(WebSocketDecoderConfig.newBuilder()
                 .expectMaskedFrames(true)
                 .allowMaskMismatch(false)

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  */
 final class GroupCalls {
     /** Time from a call's first failure until it is given up. */
-    static final long PATIENCE_NS = 30_000_000_000L;
+    static final long RETRY_FOR_NS = 30_000_000_000L;
 
     private final Clock clock;
     private final List<Runnable> repeats = new ArrayList<>();
@@ -44,7 +44,7 @@ final class GroupCalls {
     }
 
     /** Makes a call that releases events. If that fails, they are due after {@code ack_wait}. */
-    <T> void giveBack(Supplier<Future<T>> call) {
+    <T> void releaseEvents(Supplier<Future<T>> call) {
         var unused = make(call, () -> true);
     }
 
@@ -86,7 +86,7 @@ final class GroupCalls {
             boolean busy = failure instanceof Problem refusal && refusal.kind() == Problem.Kind.OVERLOADED;
             failedNs = hasFailed && !busy ? failedNs : nowNs;
             hasFailed = true;
-            if (failure instanceof Problem problem && problem.kind().retryable() && nowNs - failedNs < PATIENCE_NS) {
+            if (failure instanceof Problem problem && problem.kind().retryable() && nowNs - failedNs < RETRY_FOR_NS) {
                 repeats.add(() -> runIfWanted(failure));
             } else {
                 result.fail(failure);

@@ -8,10 +8,10 @@ import dev.tidemark.http.Parameters;
 import dev.tidemark.http.StreamsBody;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.read.ConnectionTurns;
-import dev.tidemark.read.ManyReads;
+import dev.tidemark.read.ConnectionScheduler;
+import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.Parking;
 import dev.tidemark.read.SharedSubscription;
 import dev.tidemark.read.SubscribeRequest;
@@ -39,10 +39,10 @@ final class ManyFollows implements ClientMessages.Receiver {
     private static final int SUBSCRIPTION_BYTES = 2 << 10;
     /** Heap of a parsed filter, as a multiple of its text. */
     private static final long FILTER_FACTOR = 16;
-    /** Average time between two polls for absent streams. {@link #LOOKS_MAX} limits the polls of one tick. */
-    private static final long LOOK_NS = 10_000_000;
+    /** Average time between two polls for absent streams. {@link #POLLS_MAX} limits the polls of one tick. */
+    private static final long POLL_NS = 10_000_000;
 
-    private static final int LOOKS_MAX = 100;
+    private static final int POLLS_MAX = 100;
 
     final ConnectionOutput output;
     /** Time between heartbeats. Set before the first subscription. */
@@ -52,7 +52,7 @@ final class ManyFollows implements ClientMessages.Receiver {
     private final Exchange exchange;
     private final ContextInternal context = ContextInternal.current();
     private final Parking parking;
-    private final ConnectionTurns turns;
+    private final ConnectionScheduler scheduler;
 
     /** The client whose limits apply: that of the first token, even after a renewal. */
     private final String client;
@@ -64,7 +64,7 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     private Caller caller;
     private long heartbeatNs;
-    private long lookedNs;
+    private long polledNs;
     private boolean isOver;
 
     ManyFollows(FollowRoutes routes, Exchange exchange, ConnectionOutput output) {
@@ -75,24 +75,24 @@ final class ManyFollows implements ClientMessages.Receiver {
         caller = exchange.caller();
         client = exchange.client();
         parking = routes.parking(exchange);
-        turns = new ConnectionTurns(
+        scheduler = new ConnectionScheduler(
                 () -> output.writable() && !exchange.outputMemory().isNearlyFull(), VertxLoops.of(context));
         heartbeatNs = exchange.nowNs();
-        lookedNs = heartbeatNs;
+        polledNs = heartbeatNs;
     }
 
     // ---- messages
 
     @Override
-    public boolean obeys(String type, Map<String, @Nullable Object> message) {
+    public boolean handleMessage(String type, Map<String, @Nullable Object> message) {
         if (!List.of("subscribe", "unsubscribe", "pause", "resume", "token").contains(type)) {
             return false;
         }
-        context.dispatch(() -> obey(type, message));
+        context.dispatch(() -> applyMessage(type, message));
         return true;
     }
 
-    void obey(String type, Map<?, ?> message) {
+    void applyMessage(String type, Map<?, ?> message) {
         if (!goesOn()) {
             return;
         }
@@ -130,7 +130,7 @@ final class ManyFollows implements ClientMessages.Receiver {
                             + "' already; unsubscribe first, or use another connection");
         }
         NamedOutput named = new NamedOutput(name, output);
-        FollowSession session = new FollowSession(named, routes.figures, exchange.outputMemory(), routes.clock);
+        FollowSession session = new FollowSession(named, routes.metrics, exchange.outputMemory(), routes.clock);
         session.heartbeatMs = heartbeatMs;
         session.wantsHeartbeat = named::hasNews;
         try {
@@ -154,9 +154,9 @@ final class ManyFollows implements ClientMessages.Receiver {
         BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary =
                 routes.subscribing(session, exchange, routes.backend.reads(), name, filter);
         Consumer<SubscribeRequest> subscribe = asked -> {
-            session.start(new SharedSubscription(name, asked, session, ordinary, turns, parking));
+            session.start(new SharedSubscription(name, asked, session, ordinary, scheduler, parking));
             if (paused.contains(name)) {
-                session.wish(Subscription::pause);
+                session.withSubscription(Subscription::pause);
             }
         };
         if (waits) {
@@ -166,13 +166,13 @@ final class ManyFollows implements ClientMessages.Receiver {
     }
 
     private void admit(FollowSession session, StreamName name, long bytes) {
-        if (sessions.size() >= ManyReads.STREAMS_MAX) {
+        if (sessions.size() >= ManyStreamPorts.STREAMS_MAX) {
             throw new Problem(
                             Problem.Kind.LIMIT_REACHED,
-                            "this connection has " + ManyReads.STREAMS_MAX
+                            "this connection has " + ManyStreamPorts.STREAMS_MAX
                                     + " subscriptions, and no more are allowed; use another connection")
                     .with("limit", "subscriptions")
-                    .with("max", ManyReads.STREAMS_MAX);
+                    .with("max", ManyStreamPorts.STREAMS_MAX);
         }
         if (!routes.backend.manyReads().hasRoomToFollow().getAsBoolean()) {
             throw new Problem(
@@ -209,7 +209,7 @@ final class ManyFollows implements ClientMessages.Receiver {
     private void pause(StreamName name, boolean pauses) {
         FollowSession session = sessions.get(name);
         if (session != null && (pauses ? paused.add(name) : paused.remove(name))) {
-            session.wish(pauses ? Subscription::pause : Subscription::resume);
+            session.withSubscription(pauses ? Subscription::pause : Subscription::resume);
         }
     }
 
@@ -248,7 +248,7 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     @Override
     public void drained() {
-        turns.drained();
+        scheduler.drained();
     }
 
     // ---- time and the end
@@ -258,9 +258,9 @@ final class ManyFollows implements ClientMessages.Receiver {
             return;
         }
         List.copyOf(sessions.values()).forEach(session -> session.tick(nowNs));
-        turns.drained();
-        long looks = Math.min(LOOKS_MAX, (nowNs - lookedNs) / LOOK_NS);
-        lookedNs = nowNs;
+        scheduler.drained();
+        long looks = Math.min(POLLS_MAX, (nowNs - polledNs) / POLL_NS);
+        polledNs = nowNs;
         for (StreamName name :
                 absent.keySet().stream().limit(Math.max(0, looks)).toList()) {
             Objects.requireNonNull(absent.remove(name)).run();
@@ -277,7 +277,7 @@ final class ManyFollows implements ClientMessages.Receiver {
     /** Ends the connection if its token isn't valid any more. Returns false if the connection is over. */
     private boolean goesOn() {
         try {
-            caller.mustBeKnown();
+            caller.requireKnown();
         } catch (Problem invalid) {
             fail(invalid);
         }

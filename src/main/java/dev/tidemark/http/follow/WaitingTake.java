@@ -44,7 +44,8 @@ final class WaitingTake {
     void start(Runnable whenOver) {
         exchange.onAbandoned(this::withdraw);
         if (take.waitMs() > 0) {
-            // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x context.
+            // A killed client looks like one that has only closed its sending side. Netty reports that outside the
+            // Vert.x context.
             ContextInternal context = ContextInternal.current();
             exchange.onInputEnd = () -> context.dispatch(this::withdraw);
         }
@@ -52,7 +53,7 @@ final class WaitingTake {
             whenOver.run();
             exchange.onInputEnd = null;
             if (result.succeeded()) {
-                exchange.guard(() -> answer(result.result()));
+                exchange.guard(() -> respond(result.result()));
             } else {
                 exchange.refuse(result.cause());
             }
@@ -77,20 +78,20 @@ final class WaitingTake {
         return acknowledged.onFailure(failure -> withdraw()).compose(done -> taken);
     }
 
-    private void answer(Taken taken) {
+    private void respond(Taken taken) {
         checkRight();
         if (!exchange.peer.intake.admitsResponse(GroupJson.bytes(taken))
                 && taken.gaps().isEmpty()) {
             withdraw();
             exchange.refuse(exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES));
         }
-        if (!withdrawn && !exchange.answered()) {
+        if (!withdrawn && !exchange.hasEnded()) {
             exchange.json(200, GroupJson.taken(taken));
             return;
         }
         if (!taken.events().isEmpty()) {
             // The first withdrawal may have overtaken the take.
-            giveBack();
+            sendWithdrawal();
         }
         exchange.json(
                 200, GroupJson.taken(new Taken(taken.generation(), List.of(), List.of(), taken.gaps(), false, false)));
@@ -99,7 +100,7 @@ final class WaitingTake {
     /** Refuses the request if its token was revoked meanwhile. */
     void checkRight() {
         try {
-            exchange.caller().must(Right.CONSUME, group.stream());
+            exchange.caller().require(Right.CONSUME, group.stream());
         } catch (Problem missing) {
             withdraw();
             exchange.refuse(missing);
@@ -110,11 +111,11 @@ final class WaitingTake {
     void withdraw() {
         if (!withdrawn) {
             withdrawn = true;
-            giveBack();
+            sendWithdrawal();
         }
     }
 
-    private void giveBack() {
-        calls.giveBack(() -> groups.withdraw(group, take.consumer(), take.ticket()));
+    private void sendWithdrawal() {
+        calls.releaseEvents(() -> groups.withdraw(group, take.consumer(), take.ticket()));
     }
 }

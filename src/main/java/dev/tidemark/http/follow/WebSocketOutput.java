@@ -2,7 +2,7 @@ package dev.tidemark.http.follow;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.tidemark.edge.Intake;
+import dev.tidemark.edge.BackPressure;
 import dev.tidemark.edge.TcpLiveness;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
@@ -50,7 +50,7 @@ final class WebSocketOutput implements ConnectionOutput {
     private final HttpOptions.Timeouts timeouts;
     private final boolean compression;
     private final TcpLiveness pulse;
-    private final Intake intake;
+    private final BackPressure intake;
 
     private boolean closing;
     /** Bytes that waited after the last events of a shared socket. */
@@ -81,9 +81,9 @@ final class WebSocketOutput implements ConnectionOutput {
             slow = false;
         });
         var pipeline = channel.pipeline();
-        intake = pipeline.get(Intake.class);
+        intake = pipeline.get(BackPressure.class);
         pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", new FrameDecoder(compression, intake));
-        intake.goOn();
+        intake.resumeDecoding();
         // A WebSocket ends with a close frame, so a client that just closes its sending side is gone.
         channel.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         if (intake.inputEnded) {
@@ -160,7 +160,7 @@ final class WebSocketOutput implements ConnectionOutput {
         return channel.channel().isActive();
     }
 
-    /** See {@link Intake#admitsResponse}. */
+    /** See {@link BackPressure#admitsResponse}. */
     boolean admits(long bytes) {
         return intake.admitsResponse(bytes);
     }

@@ -44,7 +44,7 @@ public final class AdminRoutes {
 
     /** Responds to these routes on a single server, which has no cluster. */
     public static void refuse(Exchange exchange) {
-        exchange.caller().must(Right.ADMIN);
+        exchange.caller().require(Right.ADMIN);
         throw Problem.notFound("this is a single server; a node of a cluster has the setting cluster.name");
     }
 
@@ -60,7 +60,7 @@ public final class AdminRoutes {
             admit(exchange, "cluster");
             exchange.on(
                     counted(forNodes ? admin.report() : admin.status(new Calls(exchange))),
-                    status -> exchange.answer(
+                    status -> exchange.respondWith(
                             200, "application/json", status.toBuffer().appendString("\n")));
         } else if (drain.matches() && (method.equals(HttpMethod.PUT) || method.equals(HttpMethod.DELETE))) {
             admit(exchange, "drain");
@@ -77,7 +77,7 @@ public final class AdminRoutes {
 
     private void admit(Exchange exchange, String route) {
         exchange.route = route;
-        exchange.caller().must(Right.ADMIN);
+        exchange.caller().require(Right.ADMIN);
         var unused = Parameters.of(exchange.target.query(), List.of());
         if (!forNodes && open >= OPEN_MAX) {
             throw Problem.unavailable(

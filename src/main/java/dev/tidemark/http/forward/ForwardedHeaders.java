@@ -86,6 +86,6 @@ final class ForwardedHeaders {
                     Problem.Kind.FORBIDDEN,
                     "this port (cluster.listen) is for nodes with the same cluster.secret; clients use http.port");
         }
-        exchange.peer.standsFor(client);
+        exchange.peer.setForwardedClient(client);
     }
 }

@@ -31,7 +31,7 @@ final class ForwardedRequest {
     static final int MISDIRECTED = 421;
 
     /** Pause before the next attempt to find an owner. */
-    private static final long LOOK_MS = 10;
+    private static final long RETRY_MS = 10;
 
     /** Heap that a connection to a node takes at most while its client reads too slowly: Vert.x reads 16 pieces ahead. */
     private static final int READ_AHEAD_BYTES = 16 * NodeConnections.PIECE_BYTES;
@@ -40,7 +40,7 @@ final class ForwardedRequest {
     private static final long LAST_FRAMES_MS = 5_000;
 
     /** Close code that asks a client to reconnect with its cursor. */
-    private static final short COME_AGAIN = ProblemJson.closeCode(Problem.Kind.UNAVAILABLE);
+    private static final short RECONNECT_CODE = ProblemJson.closeCode(Problem.Kind.UNAVAILABLE);
 
     private final Exchange exchange;
     private final HttpServerResponse response;
@@ -55,7 +55,7 @@ final class ForwardedRequest {
     private Buffer body;
 
     /** The route of the last attempt. */
-    private Routing.Way way;
+    private Routing.Route route;
 
     /** The request that is under way to another node; null if there is none. */
     private @Nullable HttpClientRequest sent;
@@ -83,7 +83,7 @@ final class ForwardedRequest {
         readAhead = exchange.peer.intake.clients().lease(MemoryUse.FORWARDS);
         this.stream = stream;
         this.routing = routing;
-        way = routing.of(exchange, stream);
+        route = routing.of(exchange, stream);
         this.nodes = nodes;
         this.followers = followers;
         response = exchange.response;
@@ -114,7 +114,7 @@ final class ForwardedRequest {
     // ---- the request
 
     void forward() {
-        String url = nodes.shards.url(way.shard());
+        String url = nodes.shards.url(route.shard());
         if (url == null) {
             forwardLater();
         } else {
@@ -129,7 +129,7 @@ final class ForwardedRequest {
         } else {
             refuse(Problem.unavailable(
                     Problem.Stored.NO,
-                    "the certificate of the node with shard " + way.shard() + " isn't accepted (" + rejection
+                    "the certificate of the node with shard " + route.shard() + " isn't accepted (" + rejection
                             + "); nothing was stored"));
         }
     }
@@ -139,18 +139,18 @@ final class ForwardedRequest {
      * longer.
      */
     void forwardLater() {
-        nodes.vertx.setTimer(LOOK_MS, id -> {
+        nodes.vertx.setTimer(RETRY_MS, id -> {
             if (withdrawn) {
                 return;
             }
             if (isAbandoned() || nodes.clock.monotonicNs() - untilNs >= 0) {
-                String awaited = nodes.shards.awaited(way.shard());
+                String awaited = nodes.shards.awaited(route.shard());
                 refuse(Problem.unavailable(
                         Problem.Stored.NO,
-                        "no node serves shard " + way.shard() + " now"
+                        "no node serves shard " + route.shard() + " now"
                                 + (awaited.isEmpty() ? "" : ": it waits for " + awaited) + "; nothing was stored"));
             } else {
-                way = routing.of(exchange, stream);
+                route = routing.of(exchange, stream);
                 forward();
             }
         });
@@ -158,17 +158,17 @@ final class ForwardedRequest {
 
     /** True if the client may have gone, and may have sent the request to another node. */
     private boolean isAbandoned() {
-        return exchange.answered() || exchange.peer.intake.inputEnded;
+        return exchange.hasEnded() || exchange.peer.intake.inputEnded;
     }
 
     private void send(HttpClientRequest onward) {
-        if (exchange.answered() || withdrawn) {
+        if (exchange.hasEnded() || withdrawn) {
             releaseBody();
             onward.reset();
             return;
         }
         sent = onward;
-        Routing.write(way, onward.headers());
+        Routing.write(route, onward.headers());
         exchange.onAbandoned(() -> {
             readAhead.release();
             followers.remove(this);
@@ -178,7 +178,7 @@ final class ForwardedRequest {
             onward.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE);
             onward.putHeader(HttpHeaders.UPGRADE, HttpHeaders.WEBSOCKET);
         }
-        (upgrades ? onward.connect() : onward.send(body)).onComplete(this::answer, this::broken);
+        (upgrades ? onward.connect() : onward.send(body)).onComplete(this::relayResponse, this::broken);
     }
 
     /** Handles a connection that broke before a response came. */
@@ -186,7 +186,7 @@ final class ForwardedRequest {
         if (exchange.onlyReads()) {
             forwardLater();
         } else {
-            refuse(brokenOff(way.shard()).causedBy(failure));
+            refuse(brokenOff(route.shard()).causedBy(failure));
         }
     }
 
@@ -243,7 +243,7 @@ final class ForwardedRequest {
 
     // ---- the response
 
-    private void answer(HttpClientResponse answer) {
+    private void relayResponse(HttpClientResponse answer) {
         answer.exceptionHandler(NodeConnections::broke);
         routing.learn(stream, answer.headers());
         if (upgrades && answer.statusCode() != 101) {
@@ -261,7 +261,7 @@ final class ForwardedRequest {
                 && answer.getHeader(ForwardedHeaders.OWNER) == null) {
             refuse(Problem.unavailable(
                     Problem.Stored.NO,
-                    "the node with shard " + way.shard()
+                    "the node with shard " + route.shard()
                             + " is too old for the Durable Streams protocol; nothing was stored"));
             return;
         }
@@ -273,12 +273,12 @@ final class ForwardedRequest {
         } else if (answer.statusCode() == 101) {
             tunnel(answer);
         } else if (empty || (length != null && Long.parseLong(length) <= NodeConnections.PIECE_BYTES)) {
-            answer.body().onComplete(content -> answerWhole(answer, content), this::broken);
+            answer.body().onComplete(content -> relayWhole(answer, content), this::broken);
         } else if (follows
                 || !exchange.onlyReads()
                 || readAhead.tryHold(
                         length == null ? READ_AHEAD_BYTES : Math.min(READ_AHEAD_BYTES, Long.parseLong(length)))) {
-            answerInPieces(answer, length == null);
+            relayInPieces(answer, length == null);
         } else {
             answer.request().connection().close();
             refuse(exchange.peer.intake.clients().refusal(MemoryUse.FORWARDS));
@@ -287,7 +287,7 @@ final class ForwardedRequest {
 
     /** True if another node's response isn't needed any more: the request was withdrawn, the client has disconnected, or a response has begun already. */
     private boolean isTooLate() {
-        return withdrawn || exchange.answered() || response.headWritten();
+        return withdrawn || exchange.hasEnded() || response.headWritten();
     }
 
     private void copyHead(HttpClientResponse answer) {
@@ -296,11 +296,11 @@ final class ForwardedRequest {
             // The owner doesn't know which host the client has called.
             DurableHeaders.location(exchange);
         }
-        exchange.noteStatus(answer.statusCode());
+        exchange.recordStatus(answer.statusCode());
         response.setStatusCode(answer.statusCode());
     }
 
-    private void answerWhole(HttpClientResponse answer, Buffer content) {
+    private void relayWhole(HttpClientResponse answer, Buffer content) {
         if (!isTooLate()) {
             copyHead(answer);
             exchange.frame(false);
@@ -308,7 +308,7 @@ final class ForwardedRequest {
         }
     }
 
-    private void answerInPieces(HttpClientResponse answer, boolean chunked) {
+    private void relayInPieces(HttpClientResponse answer, boolean chunked) {
         copyHead(answer);
         exchange.frame(chunked);
         // Of the protocol's responses, only event streams have no length.
@@ -328,7 +328,7 @@ final class ForwardedRequest {
             readAhead.release();
             if (ended.failed() && (events == null || !events.mayEnd())) {
                 exchange.peer.close();
-            } else if (!exchange.answered()) {
+            } else if (!exchange.hasEnded()) {
                 response.end();
             }
         });
@@ -358,7 +358,7 @@ final class ForwardedRequest {
     /** Ends a tunnel in order. Only the owner knows where its frames end, so it gets a close frame in the client's name, and its echo reaches the client. */
     private static void closeAsClient(NetSocket client, NetSocket owner) {
         client.handler(dropped -> {});
-        owner.write(Buffer.buffer(WebSocketFrames.closeOfClient(COME_AGAIN)));
+        owner.write(Buffer.buffer(WebSocketFrames.closeOfClient(RECONNECT_CODE)));
     }
 
     /** Copies bytes as fast as the receiver reads them. Bytes that wait meanwhile count as the client's memory. */

@@ -2,7 +2,7 @@ package dev.tidemark.http.forward;
 
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkSocket;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -19,14 +19,14 @@ public final class LinkDialer implements Dialer {
     private static final int CONNECT_MS = 1_000;
 
     /** Longest wait for the response. The link gives up sooner if the node is dead. */
-    private static final long ANSWER_MS = 60_000;
+    private static final long RESPONSE_MS = 60_000;
 
     private final HttpClient client;
-    private final ShardPlaces shards;
+    private final ShardLocations shards;
     private final ForwardedHeaders headers;
 
     /** @param secret {@code cluster.secret} */
-    public LinkDialer(Vertx vertx, ShardPlaces shards, String secret, NodeTrust trust) {
+    public LinkDialer(Vertx vertx, ShardLocations shards, String secret, NodeTrust trust) {
         this.shards = shards;
         headers = new ForwardedHeaders(secret);
         HttpClientOptions options =
@@ -53,7 +53,7 @@ public final class LinkDialer implements Dialer {
         return request.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE)
                 .putHeader(HttpHeaders.UPGRADE, LinkRoute.PROTOCOL)
                 .exceptionHandler(NodeConnections::broke)
-                .idleTimeout(ANSWER_MS)
+                .idleTimeout(RESPONSE_MS)
                 .connect()
                 .compose(LinkDialer::socket)
                 .onFailure(failure -> request.connection().close());

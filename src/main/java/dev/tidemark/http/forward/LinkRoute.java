@@ -53,7 +53,7 @@ final class LinkRoute {
         exchange.peer.intake.uninstall();
         Promise<Void> stop = Promise.promise();
         stops.add(stop);
-        calls.answer(new TcpLink(socket, exchange.peer.channel), stop.future()).onComplete(ended -> stops.remove(stop));
+        calls.serve(new TcpLink(socket, exchange.peer.channel), stop.future()).onComplete(ended -> stops.remove(stop));
     }
 
     /** Cuts all links. The shards have left by then, and the other nodes repeat their calls at the next owners. */

@@ -48,10 +48,10 @@ final class NodeConnections {
     /** Client for responses that never end. A pool searches all its connections for a free one, so these connections would slow down the other requests. */
     private final HttpClient followers;
 
-    private final Map<String, Way> ways = new HashMap<>();
+    private final Map<String, Endpoint> endpoints = new HashMap<>();
 
     /** The address of a node, and the open connections to there. */
-    private record Way(RequestOptions address, Set<Channel> open) {}
+    private record Endpoint(RequestOptions address, Set<Channel> open) {}
 
     /** @param idleMs time after which the nodes close an unused connection */
     NodeConnections(Vertx vertx, ShardMap shards, ForwardedHeaders headers, NodeTrust trust, long idleMs, Clock clock) {
@@ -73,7 +73,8 @@ final class NodeConnections {
 
     /** Makes a client's request ready to be sent to a node. If this fails, nothing was sent. */
     Future<HttpClientRequest> prepare(Exchange exchange, String url, boolean follows) {
-        Way way = ways.computeIfAbsent(url, to -> new Way(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
+        Endpoint way = endpoints.computeIfAbsent(
+                url, to -> new Endpoint(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
         HttpClient client = follows ? followers : exchange.onlyReads() ? reads : writes;
         return client.request(way.address).andThen((onward, failure) -> {
             if (failure != null) {
@@ -84,7 +85,7 @@ final class NodeConnections {
                 }
                 return;
             }
-            note(way, onward.connection());
+            track(way, onward.connection());
             // A response that ended while its client was reading slowly may have left the pooled connection paused.
             ((VertxConnection) onward.connection()).doResume();
             onward.setMethod(exchange.request.method())
@@ -94,7 +95,7 @@ final class NodeConnections {
         });
     }
 
-    private static void note(Way way, HttpConnection connection) {
+    private static void track(Endpoint way, HttpConnection connection) {
         Channel channel = ((ConnectionBase) connection).channel();
         if (way.open.add(channel)) {
             var unused = channel.closeFuture().addListener(closed -> way.open.remove(channel));
@@ -112,11 +113,12 @@ final class NodeConnections {
     }
 
     /** Cuts the connections to dead nodes. Such a node may only be paused, and requests would then wait for it forever. */
-    void leaveTheDead() {
-        ways.forEach((url, way) -> {
+    void closeDeadNodes() {
+        endpoints.forEach((url, way) -> {
             if (!way.open.isEmpty() && shards.isDead(url)) {
                 for (Channel channel : List.copyOf(way.open)) {
-                    // Without this, the kernel would keep sending, and an append could arrive long after its client has moved on.
+                    // Without this, the kernel would keep sending, and an append could arrive long after its client has
+                    // moved on.
                     channel.config().setOption(ChannelOption.SO_LINGER, 0);
                     // Close below Vert.x, which would first wait until the node has read everything.
                     var unused = channel.pipeline().firstContext().close();

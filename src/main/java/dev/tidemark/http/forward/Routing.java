@@ -42,7 +42,7 @@ final class Routing {
      * @param merged true for a read that any node can put together from the members
      * @param mustBeWhole true for an append that assumes that the stream isn't spread
      */
-    record Way(int shard, int member, int members, boolean merged, boolean mustBeWhole) {}
+    record Route(int shard, int member, int members, boolean merged, boolean mustBeWhole) {}
 
     /** @param spreads null if no stream is spread */
     Routing(ShardMap shards, @Nullable SpreadMap spreads) {
@@ -51,14 +51,14 @@ final class Routing {
     }
 
     /** Chooses the route of a client's request, by what this node knows now. */
-    Way of(Exchange exchange, StreamName name) {
+    Route of(Exchange exchange, StreamName name) {
         Spread spread = spreads == null ? null : spreads.known(name);
-        Way way = plain(exchange, name, spread != null);
+        Route way = plain(exchange, name, spread != null);
         return spread != null && way.mustBeWhole ? toMember(name, memberFor(exchange, spread), spread.members()) : way;
     }
 
     /** The route that another node has chosen for a request. */
-    Way chosen(Exchange exchange, StreamName name) {
+    Route chosen(Exchange exchange, StreamName name) {
         String choice = exchange.request.getHeader(MEMBER);
         Matcher parts = choice == null ? null : CHOICE.matcher(choice);
         return parts != null && parts.matches()
@@ -66,11 +66,11 @@ final class Routing {
                 : plain(exchange, name, false);
     }
 
-    private Way toMember(StreamName name, int member, int members) {
-        return new Way(Spread.shardOf(name, member, shards.shards()), member, members, false, false);
+    private Route toMember(StreamName name, int member, int members) {
+        return new Route(Spread.shardOf(name, member, shards.shards()), member, members, false, false);
     }
 
-    private Way plain(Exchange exchange, StreamName name, boolean isSpread) {
+    private Route plain(Exchange exchange, StreamName name, boolean isSpread) {
         List<Integer> named = MemberRoutes.namedIn(exchange.target.query());
         boolean appends = exchange.request.method().equals(HttpMethod.POST) && exchange.target.isBelowStream("/events");
         boolean merged = (named.size() > 1 || (isSpread && named.isEmpty()))
@@ -79,7 +79,7 @@ final class Routing {
                 && !exchange.target.isBelowStream("/record")
                 && !exchange.target.isBelowStream("/segment");
         int shard = Spread.shardOf(name, named.size() == 1 ? named.get(0) : 0, shards.shards());
-        return new Way(shard, -1, 0, merged, appends && named.isEmpty());
+        return new Route(shard, -1, 0, merged, appends && named.isEmpty());
     }
 
     private static int memberFor(Exchange exchange, Spread spread) {
@@ -97,7 +97,7 @@ final class Routing {
     }
 
     /** True if the route ends on this node, and the shard's record agrees with it. */
-    boolean endsHere(StreamName name, Way way) {
+    boolean endsHere(StreamName name, Route way) {
         if (!shards.isHere(way.shard)) {
             return false;
         }
@@ -113,7 +113,7 @@ final class Routing {
     }
 
     /** Adds a header that corrects the sending node's guess about the stream. */
-    void correct(Exchange exchange, StreamName name, Way way, boolean accepted) {
+    void correct(Exchange exchange, StreamName name, Route way, boolean accepted) {
         if (spreads == null || !shards.isHere(way.shard)) {
             return;
         }
@@ -122,12 +122,12 @@ final class Routing {
             exchange.response.putHeader(SPREAD, spread.text());
         } else if (!accepted && way.member >= 0) {
             exchange.response.putHeader(SPREAD, "none");
-            spreads.missed(name, way.member);
+            spreads.repairMember(name, way.member);
         }
     }
 
     /** Writes the route into a request for another node. */
-    static void write(Way way, MultiMap to) {
+    static void write(Route way, MultiMap to) {
         if (way.member >= 0) {
             to.set(MEMBER, way.member + "/" + way.members);
         } else {

@@ -26,7 +26,7 @@ final class StreamList {
     private static final String STREAMS = "/v1/streams";
     private static final String GROUPS = "/v1/groups";
 
-    private static final long ANSWER_MS = 2_000;
+    private static final long RESPONSE_MS = 2_000;
 
     /** Time after which a {@link FlatListWalk} sends no more requests. */
     private static final long WALK_NS = 1_000_000_000;
@@ -34,7 +34,7 @@ final class StreamList {
     /** Time for which all nodes are asked again if a shard is missing, because the shard may be moving to another node. */
     private static final long MOVE_NS = 1_000_000_000;
 
-    private static final long AGAIN_MS = 200;
+    private static final long RETRY_MS = 200;
 
     private final Exchange exchange;
     private final ShardMap shards;
@@ -53,7 +53,7 @@ final class StreamList {
         String query = exchange.target.query();
         ofStreams = exchange.target.path().equals(STREAMS) ? ListQuery.of(query) : null;
         limit = ofStreams == null ? AllGroups.Query.of(query).limit() : ofStreams.limit();
-        exchange.caller().mustBeKnown();
+        exchange.caller().requireKnown();
         beganNs = nodes.clock.monotonicNs();
     }
 
@@ -63,7 +63,7 @@ final class StreamList {
 
     /** Names, in a header for the requesting node, the shards that this node's page covers: those that were here both before and after the page was built. */
     static void nameOwnShards(Exchange exchange, ShardMap shards) {
-        exchange.pageWithinMs = ANSWER_MS / 2;
+        exchange.pageWithinMs = RESPONSE_MS / 2;
         List<Integer> before = IntStream.range(0, shards.shards())
                 .filter(shards::isHere)
                 .boxed()
@@ -95,7 +95,7 @@ final class StreamList {
         return send(url, exchange.target.inAscii())
                 .compose(answer ->
                         answer.statusCode() == 400 && ofStreams != null ? walk(url, ofStreams) : pageOf(answer))
-                .timeout(ANSWER_MS, TimeUnit.MILLISECONDS);
+                .timeout(RESPONSE_MS, TimeUnit.MILLISECONDS);
     }
 
     private Future<NodePage> walk(String url, ListQuery query) {
@@ -111,7 +111,7 @@ final class StreamList {
         return nodes.prepare(exchange, url, false)
                 .compose(question -> question.setMethod(HttpMethod.GET)
                         .setURI(uri)
-                        .idleTimeout(ANSWER_MS)
+                        .idleTimeout(RESPONSE_MS)
                         .send());
     }
 
@@ -129,7 +129,7 @@ final class StreamList {
                 .boxed()
                 .toList();
         if (!missing.isEmpty() && nodes.clock.monotonicNs() - beganNs < MOVE_NS) {
-            return nodes.vertx.timer(AGAIN_MS).compose(passed -> gather());
+            return nodes.vertx.timer(RETRY_MS).compose(passed -> gather());
         }
         return pages.isEmpty()
                 ? Future.failedFuture(

@@ -40,7 +40,7 @@ public final class AllGroups {
 
     private final List<GroupInfo> groups = new ArrayList<>();
     private final List<Map<String, String>> unavailable = new ArrayList<>();
-    private int looked;
+    private int streamsRead;
 
     /** @param limit the page ends with the stream that brings it to so many groups */
     public record Query(NameRange range, int limit, boolean onlyTrouble) {
@@ -59,7 +59,7 @@ public final class AllGroups {
         this.overview = overview;
         this.clock = clock;
         query = Query.of(exchange.target.query());
-        exchange.caller().mustBeKnown();
+        exchange.caller().requireKnown();
         beganNs = clock.monotonicNs();
         streams = overview.streams()
                 .list(query.range.within(exchange.caller().readable()), query.range.after(), STREAMS_MAX + 1);
@@ -70,12 +70,12 @@ public final class AllGroups {
     }
 
     private void step() {
-        if (looked == streams.size()) {
+        if (streamsRead == streams.size()) {
             respond(null);
-        } else if (looked > 0 && isFull()) {
-            respond(streams.get(looked - 1).value());
-        } else if (!exchange.answered()) {
-            StreamName stream = streams.get(looked++);
+        } else if (streamsRead > 0 && isFull()) {
+            respond(streams.get(streamsRead - 1).value());
+        } else if (!exchange.hasEnded()) {
+            StreamName stream = streams.get(streamsRead++);
             exchange.onResult(overview.groups().apply(stream).timeout(STREAM_MS, TimeUnit.MILLISECONDS), result -> {
                 take(stream, result);
                 exchange.later(this::step);
@@ -84,7 +84,7 @@ public final class AllGroups {
     }
 
     private boolean isFull() {
-        return looked == STREAMS_MAX
+        return streamsRead == STREAMS_MAX
                 || groups.size() + unavailable.size() >= query.limit
                 || clock.monotonicNs() - beganNs >= PAGE_NS;
     }

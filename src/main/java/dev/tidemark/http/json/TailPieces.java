@@ -66,7 +66,7 @@ public final class TailPieces {
         uncountedBytes += piece.length();
         if (uncountedBytes >= COUNT_BYTES) {
             uncountedBytes = 0;
-            exchange.keeps(Pinned.bytes(List.copyOf(left)));
+            exchange.countRetained(Pinned.bytes(List.copyOf(left)));
         }
         if (left.isEmpty()) {
             exchange.last(form, piece.raw(end.array(), 0, end.length()));

@@ -150,8 +150,8 @@ public final class Gunzip {
             need(at + 2, extra);
             at += 2 + extra;
         }
-        at = (flags & NAME) != 0 ? behindZero(at) : at;
-        at = (flags & COMMENT) != 0 ? behindZero(at) : at;
+        at = (flags & NAME) != 0 ? afterZero(at) : at;
+        at = (flags & COMMENT) != 0 ? afterZero(at) : at;
         if ((flags & HEADER_CRC) != 0) {
             need(at, 2);
             crc.reset();
@@ -164,7 +164,7 @@ public final class Gunzip {
         return at;
     }
 
-    private int behindZero(int start) {
+    private int afterZero(int start) {
         int at = start;
         while (at < source.length && source[at] != 0) {
             at++;

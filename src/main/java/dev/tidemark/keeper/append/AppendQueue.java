@@ -7,10 +7,10 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.Problem.Stored;
 import dev.tidemark.keeper.KeeperLoop;
-import dev.tidemark.keeper.MemoryBudget;
-import dev.tidemark.keeper.RefusedFor;
-import dev.tidemark.keeper.RoomWait;
-import dev.tidemark.keeper.stripe.Breakdown;
+import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.RefusalReason;
+import dev.tidemark.keeper.memory.RoomWait;
+import dev.tidemark.keeper.stripe.KeeperFailure;
 import dev.tidemark.keeper.stripe.Reconnect;
 import dev.tidemark.keeper.stripe.StripeContext;
 import dev.tidemark.keeper.stripe.StripeKeeper;
@@ -51,7 +51,7 @@ public final class AppendQueue {
     private long heapBytes;
 
     /** The resource that the first waiting append lacks; null if that append may be tried. */
-    private @Nullable RefusedFor lacking;
+    private @Nullable RefusalReason lacking;
 
     private long retryAtNs;
 
@@ -81,7 +81,7 @@ public final class AppendQueue {
     public boolean prepare(PendingAppend append, EventNumbering numbering) {
         if (append.request != null && !producers.admit(append, context.nowMs())) {
             if (producers.wasFull()) {
-                loop.counters.refused(RefusedFor.PRODUCERS, context.clock.monotonicNs());
+                loop.counters.refused(RefusalReason.PRODUCERS, context.clock.monotonicNs());
             }
             return false;
         }
@@ -89,7 +89,7 @@ public final class AppendQueue {
             append.fail(append.request.refusalIfNew());
             return false;
         }
-        if (!mayGo(append)) {
+        if (!maySend(append)) {
             waitFirst(append);
             return false;
         }
@@ -101,7 +101,7 @@ public final class AppendQueue {
         boolean fits = inFlight.isEmpty()
                 || (inFlightEvents + append.events.size() <= loop.limits.inFlightEventsMax()
                         && inFlightBytes + append.bytes <= loop.limits.inFlightBytesMax());
-        RefusedFor full = fits ? takeRoom(append) : RefusedFor.IN_FLIGHT;
+        RefusalReason full = fits ? takeRoom(append) : RefusalReason.IN_FLIGHT;
         if (full != null) {
             if (!waitsForRoom(append, full, 0)) {
                 refuse(append, full);
@@ -116,8 +116,8 @@ public final class AppendQueue {
         append.sinceNs = append.isDelayed ? context.clock.monotonicNs() : append.sinceNs;
         if (!numbering.number(append)) {
             heapBytes -= append.heapBytes();
-            loop.memory.budget.giveBack(append.heapBytes(), append.liveLogBytes(), redisShare);
-            if (!append.isAnswered()) {
+            loop.memory.budget.releaseRoom(append.heapBytes(), append.liveLogBytes(), redisShare);
+            if (!append.hasResponse()) {
                 waitFirst(append);
             }
             return false;
@@ -135,7 +135,7 @@ public final class AppendQueue {
      * this one expects an end. An append whose expected end is already passed needn't wait, because it is refused
      * anyway.
      */
-    public boolean mayGo(PendingAppend append) {
+    public boolean maySend(PendingAppend append) {
         if (lacking != null || (append.bounced != null && !inFlight.isEmpty())) {
             return false;
         }
@@ -153,19 +153,19 @@ public final class AppendQueue {
      * Reserves the room that an append needs until its response. Returns null on success, and otherwise the resource
      * that is full.
      */
-    private @Nullable RefusedFor takeRoom(PendingAppend append) {
+    private @Nullable RefusalReason takeRoom(PendingAppend append) {
         MemoryBudget budget = loop.memory.budget;
         long held = context.heldBytes + heapBytes;
-        RefusedFor full = budget.take(append.heapBytes(), held, append.liveLogBytes(), redisShare);
-        if (full == RefusedFor.MEMORY && loop.memory.makesRoomFor(append.heapBytes(), held)) {
-            full = budget.take(append.heapBytes(), held, append.liveLogBytes(), redisShare);
+        RefusalReason full = budget.reserveRoom(append.heapBytes(), held, append.liveLogBytes(), redisShare);
+        if (full == RefusalReason.MEMORY && loop.memory.makesRoomFor(append.heapBytes(), held)) {
+            full = budget.reserveRoom(append.heapBytes(), held, append.liveLogBytes(), redisShare);
         }
         heapBytes += full == null ? append.heapBytes() : 0;
         return full;
     }
 
     /** Refuses an append, with a message that names the full resource. */
-    private void refuse(PendingAppend append, RefusedFor full) {
+    private void refuse(PendingAppend append, RefusalReason full) {
         String stream = "stream '" + context.stream.name() + "'";
         String detail = switch (full) {
             case MEMORY ->
@@ -196,7 +196,7 @@ public final class AppendQueue {
 
     /** Removes an append from those in flight, because its outcome is known. False if the append wasn't in flight any more. */
     @CanIgnoreReturnValue
-    public boolean land(PendingAppend append) {
+    public boolean removeInFlight(PendingAppend append) {
         if (!inFlight.remove(append)) {
             return false;
         }
@@ -208,10 +208,10 @@ public final class AppendQueue {
     }
 
     /** Removes all appends in flight, and returns them in order. */
-    public List<PendingAppend> landAll() {
+    public List<PendingAppend> drainInFlight() {
         failBounced();
         List<PendingAppend> all = List.copyOf(inFlight);
-        all.forEach(this::land);
+        all.forEach(this::removeInFlight);
         return all;
     }
 
@@ -219,7 +219,7 @@ public final class AppendQueue {
      * True if the outcome of an earlier append in flight is unknown. Later appends can't count as stored until it is
      * known.
      */
-    public boolean isBehindAnOpenOne(PendingAppend append) {
+    public boolean followsUnknownOutcome(PendingAppend append) {
         for (PendingAppend before : inFlight) {
             if (before == append) {
                 return false;
@@ -246,7 +246,7 @@ public final class AppendQueue {
     }
 
     /** True if no append in flight still expects a response from Redis. */
-    public boolean answersAreIn() {
+    public boolean noResponsePending() {
         return inFlight.stream().allMatch(append -> append.decidedByFence);
     }
 
@@ -276,13 +276,13 @@ public final class AppendQueue {
      * Makes an append wait for room, ahead of all that arrived after it. False if folds can't be expected to make room
      * in time.
      */
-    private boolean waitsForRoom(PendingAppend append, RefusedFor full, long pauseNs) {
+    private boolean waitsForRoom(PendingAppend append, RefusalReason full, long pauseNs) {
         if (!mayWaitFor(full, append)) {
             return false;
         }
         lacking = full;
         retryAtNs = context.clock.monotonicNs() + pauseNs;
-        loop.counters.redisWaits.add(full == RefusedFor.REDIS_MEMORY ? 1 : 0);
+        loop.counters.redisWaits.add(full == RefusalReason.REDIS_MEMORY ? 1 : 0);
         Deque<PendingAppend> earlier = new ArrayDeque<>(0);
         while (!waiting.isEmpty() && isBefore(waiting.element(), append, pauseNs > 0)) {
             earlier.push(waiting.remove());
@@ -299,8 +299,8 @@ public final class AppendQueue {
                 : !append.isDelayed && waits.isDelayed && waits.arrivedNs - append.arrivedNs < 0;
     }
 
-    private boolean mayWaitFor(RefusedFor full, PendingAppend append) {
-        return (full == RefusedFor.MEMORY || full == RefusedFor.REDIS_MEMORY)
+    private boolean mayWaitFor(RefusalReason full, PendingAppend append) {
+        return (full == RefusalReason.MEMORY || full == RefusalReason.REDIS_MEMORY)
                 && loop.room.mayWait(append.arrivedNs - append.waitedNs)
                 && loop.memory.budget.mayWait(append.unsentBytes());
     }
@@ -314,11 +314,11 @@ public final class AppendQueue {
      * Queues an append for a retry after Redis had no memory for it. False if it must be refused; an import must,
      * because it has used up its ids.
      */
-    public boolean bounce(PendingAppend append, Problem refusal) {
-        if (append.isAnswered()
+    public boolean retryAfterOom(PendingAppend append, Problem refusal) {
+        if (append.hasResponse()
                 || append.events.get(0).importId() != null
                 || !context.published.isReachable
-                || !waitsForRoom(append, RefusedFor.REDIS_MEMORY, BOUNCED_NS)) {
+                || !waitsForRoom(append, RefusalReason.REDIS_MEMORY, BOUNCED_NS)) {
             return false;
         }
         append.bounced = refusal;
@@ -333,7 +333,7 @@ public final class AppendQueue {
         }
         for (int left = waiting.size(); left > 0; left--) {
             PendingAppend append = takeWaiting();
-            if (mayWaitFor(RefusedFor.REDIS_MEMORY, append)) {
+            if (mayWaitFor(RefusalReason.REDIS_MEMORY, append)) {
                 delay(append);
                 waiting.addLast(append);
                 countWaiting(append, 1);
@@ -342,7 +342,7 @@ public final class AppendQueue {
             }
         }
         if (!waiting.isEmpty()) {
-            lacking = RefusedFor.REDIS_MEMORY;
+            lacking = RefusalReason.REDIS_MEMORY;
             retryAtNs = context.clock.monotonicNs() + BOUNCED_NS;
             loop.counters.redisWaits.add(1);
         }
@@ -352,7 +352,7 @@ public final class AppendQueue {
     private void failBounced() {
         while (!waiting.isEmpty() && waiting.element().bounced != null) {
             PendingAppend append = takeWaiting();
-            loop.counters.refused(RefusedFor.REDIS_MEMORY, context.clock.monotonicNs());
+            loop.counters.refused(RefusalReason.REDIS_MEMORY, context.clock.monotonicNs());
             append.fail(Objects.requireNonNull(append.bounced));
         }
     }
@@ -365,11 +365,11 @@ public final class AppendQueue {
         boolean fits = waiting.size() < loop.limits.waitingMax()
                 && waitingBytes + append.bytes <= loop.limits.inFlightBytesMax();
         long held = context.heldBytes + heapBytes;
-        RefusedFor full = fits ? lacking : RefusedFor.IN_FLIGHT;
+        RefusalReason full = fits ? lacking : RefusalReason.IN_FLIGHT;
         if (full == null
                 && !loop.memory.budget.hasRoomFor(append.heapBytes(), held)
                 && !loop.memory.makesRoomFor(append.heapBytes(), held)) {
-            full = RefusedFor.MEMORY;
+            full = RefusalReason.MEMORY;
         }
         if (full != null) {
             if (!mayWaitFor(full, append)) {
@@ -418,7 +418,7 @@ public final class AppendQueue {
     public void sendAgain(List<PendingAppend> notStored) {
         for (int i = notStored.size() - 1; i >= 0; i--) {
             PendingAppend append = notStored.get(i);
-            if (append.isAnswered()) {
+            if (append.hasResponse()) {
                 producers.notStored(append);
             } else {
                 append.decidedByFence = false;
@@ -433,7 +433,7 @@ public final class AppendQueue {
     @Nullable
     public PendingAppend nextReady() {
         // No append may overtake one that waits until nothing is in flight.
-        boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && mayGo(waiting.element()));
+        boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && maySend(waiting.element()));
         return context.published.isReachable && mayOvertake
                 ? producers.nextReady(context.nowMs(), context.clock.monotonicNs())
                 : null;
@@ -510,7 +510,7 @@ public final class AppendQueue {
             PendingAppend append = takeWaiting();
             append.fail(notReady(append, why));
         }
-        long answerMs = loop.answerMsMax();
+        long answerMs = loop.responseMsMax();
         for (PendingAppend append : inFlight) {
             if (context.sinceMs(append.sinceNs) <= (append.refusedForNow ? waitMs : answerMs)) {
                 break;
@@ -542,13 +542,13 @@ public final class AppendQueue {
     /** Fails all appends, because the stripe is closed. */
     public void failAll(RuntimeException problem) {
         failWaiting(problem);
-        landAll().forEach(append -> append.fail(problem));
+        drainInFlight().forEach(append -> append.fail(problem));
         producers.takeWaiting().forEach(append -> append.fail(problem));
     }
 
     /** Fails all appends, whatever state they are in, because the stripe's keeper has failed. */
-    public void abandonAll(Breakdown breakdown) {
-        landAll().forEach(append -> append.abandon(breakdown.problem(Stored.UNKNOWN)));
+    public void abandonAll(KeeperFailure breakdown) {
+        drainInFlight().forEach(append -> append.abandon(breakdown.problem(Stored.UNKNOWN)));
         List<PendingAppend> left = producers.takeWaiting();
         while (!waiting.isEmpty()) {
             left.add(takeWaiting());

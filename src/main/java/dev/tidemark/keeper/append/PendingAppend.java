@@ -78,7 +78,7 @@ public final class PendingAppend {
     Problem.Stored storedIfDropped = Problem.Stored.NO;
 
     /** True if this is its producer's one request in progress; maintained by {@link ProducerTable}. */
-    boolean underWay;
+    boolean isProducersCurrent;
     /** Runs when the append fails while it isn't in flight, and so won't be stored. */
     @Nullable
     Runnable whenDropped;
@@ -123,7 +123,7 @@ public final class PendingAppend {
         return bytes + LIVE_LOG_BYTES_AN_EVENT * events.size();
     }
 
-    public boolean isAnswered() {
+    public boolean hasResponse() {
         return promise.future().isComplete();
     }
 
@@ -133,7 +133,7 @@ public final class PendingAppend {
     }
 
     /** Responds to a repeated request with the ids of its first try. */
-    void succeedAgain(RequestIds ids) {
+    void succeedAsRetry(RequestIds ids) {
         promise.tryComplete(new Appends.Appended(ids.known(), ids.count(), ids.highest(), ids.highest(), true));
     }
 

@@ -59,7 +59,7 @@ public final class ProducerHistory {
         private final Map<String, WriterRequests> writers = new LinkedHashMap<>(2);
         private int requests;
         /** The slots of each client. Null until the table has been full, which few tables ever are. */
-        private @Nullable Places counted;
+        private @Nullable ClientSlots counted;
 
         /** @param keptMs time after which the requests of a writer are forgotten */
         Table(int max, long keptMs) {
@@ -67,9 +67,9 @@ public final class ProducerHistory {
             this.keptMs = keptMs;
         }
 
-        Places places() {
+        ClientSlots places() {
             if (counted == null) {
-                Places places = new Places(max);
+                ClientSlots places = new ClientSlots(max);
                 writers.values().forEach(of -> places.take(of.client));
                 counted = places;
             }
@@ -141,7 +141,7 @@ public final class ProducerHistory {
 
     /** Adds a stored request. Unless the request is known already, it must be the newest of all. */
     public void remember(StoredRequest request) {
-        remember(request, Places.UNKNOWN);
+        remember(request, ClientSlots.UNKNOWN);
     }
 
     /** Adds a stored request of a client. */

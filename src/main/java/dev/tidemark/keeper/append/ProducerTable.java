@@ -36,14 +36,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerTable {
     /** How much of the history from before the opening is known. */
-    private enum Knowledge {
+    private enum HistoryState {
         NONE,
         BEING_RESTORED,
         WHOLE
     }
 
     /** The requests of one writer that are in progress or waiting. */
-    private static final class Turn {
+    private static final class PendingRequests {
         @Nullable
         PendingAppend underWay;
         /** True if nothing was remembered of the writer. */
@@ -67,13 +67,13 @@ final class ProducerTable {
 
     private final ProducerHistory history;
     private final KeeperLimits limits;
-    private final Map<Producer, Turn> turns = new HashMap<>(2);
+    private final Map<Producer, PendingRequests> turns = new HashMap<>(2);
     /** Writers that have a waiting request and none in progress. */
     private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
     private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
 
-    private Knowledge knowledge = Knowledge.NONE;
+    private HistoryState knowledge = HistoryState.NONE;
     private long restoreAtNs = Long.MIN_VALUE;
     private int keysUnderWay;
     private int newProducersUnderWay;
@@ -101,22 +101,22 @@ final class ProducerTable {
 
     /** True if the history should be restored now. */
     boolean wantsHistory(long nowNs) {
-        return knowledge == Knowledge.NONE && !unknown.isEmpty() && nowNs >= restoreAtNs;
+        return knowledge == HistoryState.NONE && !unknown.isEmpty() && nowNs >= restoreAtNs;
     }
 
     void restoring() {
-        knowledge = Knowledge.BEING_RESTORED;
+        knowledge = HistoryState.BEING_RESTORED;
     }
 
     void restored(List<StoredRequest> requests, long nowMs) {
         history.rememberAll(requests);
         history.expire(nowMs);
-        knowledge = Knowledge.WHOLE;
+        knowledge = HistoryState.WHOLE;
     }
 
     /** Sets the time of the next attempt to restore the history. The requests keep waiting. */
     void notRestored(long retryAtNs) {
-        knowledge = Knowledge.NONE;
+        knowledge = HistoryState.NONE;
         restoreAtNs = retryAtNs;
     }
 
@@ -128,24 +128,24 @@ final class ProducerTable {
      * @param nowMs time of the stream clock
      */
     boolean admit(PendingAppend append, long nowMs) {
-        if (append.request == null || append.underWay) {
+        if (append.request == null || append.isProducersCurrent) {
             return true;
         }
-        if (knowledge != Knowledge.WHOLE) {
+        if (knowledge != HistoryState.WHOLE) {
             if (mayWait(append)) {
                 unknown.add(append);
             }
             return false;
         }
-        Turn turn = turns.get(writer(append));
-        return (turn == null || turn.isOver()) ? decide(append, nowMs) : behind(turn, append, nowMs);
+        PendingRequests turn = turns.get(writer(append));
+        return (turn == null || turn.isOver()) ? decide(append, nowMs) : admitAfterPending(turn, append, nowMs);
     }
 
     /**
      * Decides on an append while other requests of its writer are in progress or waiting. True if the append should be
      * sent now.
      */
-    private boolean behind(Turn turn, PendingAppend append, long nowMs) {
+    private boolean admitAfterPending(PendingRequests turn, PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
         Producer tail = turn.last();
         if (producer.epoch() < tail.epoch()) {
@@ -215,7 +215,7 @@ final class ProducerTable {
             if (first == null || append.order.countsFromZero()) {
                 append.fail(Refusals.expired(producer, known.oldestSeq(), newest));
             } else {
-                answerAgain(append, first);
+                repeatResponse(append, first);
             }
         }
         return false;
@@ -244,9 +244,9 @@ final class ProducerTable {
     }
 
     private void begin(PendingAppend append, boolean isNew) {
-        Turn turn = turns.computeIfAbsent(writer(append), fresh -> new Turn());
+        PendingRequests turn = turns.computeIfAbsent(writer(append), fresh -> new PendingRequests());
         turn.underWay = append;
-        append.underWay = true;
+        append.isProducersCurrent = true;
         append.whenDropped = () -> notStored(append);
         turn.isNew = isNew;
         countUnderWay(request(append).producer().isIdempotencyKey(), isNew, 1);
@@ -260,9 +260,9 @@ final class ProducerTable {
         }
     }
 
-    private static void answerAgain(PendingAppend append, StoredRequest first) {
+    private static void repeatResponse(PendingAppend append, StoredRequest first) {
         if (first.body() == null || first.body().equals(request(append).body())) {
-            append.succeedAgain(first.ids());
+            append.succeedAsRetry(first.ids());
             return;
         }
         append.fail(Refusals.bodyChanged(first.producer()));
@@ -281,25 +281,25 @@ final class ProducerTable {
                             append.ids(),
                             append.minted.get(0).entry().ms()),
                     request.client());
-            over(append);
+            endRequest(append);
         }
     }
 
     /** Records that the append certainly wasn't stored, and won't be. */
     void notStored(PendingAppend append) {
         if (append.request != null) {
-            over(append);
+            endRequest(append);
         }
     }
 
-    private void over(PendingAppend append) {
+    private void endRequest(PendingAppend append) {
         append.whenDropped = null;
         Producer writer = writer(append);
-        Turn turn = turns.get(writer);
-        if (!append.underWay || turn == null || turn.underWay != append) {
+        PendingRequests turn = turns.get(writer);
+        if (!append.isProducersCurrent || turn == null || turn.underWay != append) {
             return;
         }
-        append.underWay = false;
+        append.isProducersCurrent = false;
         countUnderWay(writer.isIdempotencyKey(), turn.isNew, -1);
         turn.underWay = null;
         if (turn.waiting.isEmpty()) {
@@ -315,7 +315,7 @@ final class ProducerTable {
      */
     @Nullable
     PendingAppend nextReady(long nowMs, long nowNs) {
-        while (knowledge == Knowledge.WHOLE && !unknown.isEmpty()) {
+        while (knowledge == HistoryState.WHOLE && !unknown.isEmpty()) {
             PendingAppend append = unknown.remove();
             noLongerWaits(append);
             append.sinceNs = nowNs;
@@ -324,7 +324,7 @@ final class ProducerTable {
             }
         }
         for (Producer writer = ready.peek(); writer != null; writer = ready.peek()) {
-            Turn turn = turns.get(writer);
+            PendingRequests turn = turns.get(writer);
             if (turn == null || turn.underWay != null || turn.waiting.isEmpty()) {
                 ready.remove();
                 if (turn != null && turn.isOver()) {
@@ -357,10 +357,11 @@ final class ProducerTable {
         if (append.request == null) {
             return false;
         }
-        if (knowledge != Knowledge.WHOLE || (!append.underWay && isRemembered(append.request.producer()))) {
+        if (knowledge != HistoryState.WHOLE
+                || (!append.isProducersCurrent && isRemembered(append.request.producer()))) {
             return true;
         }
-        Turn turn = turns.get(writer(append));
+        PendingRequests turn = turns.get(writer(append));
         PendingAppend underWay = turn == null ? null : turn.underWay;
         return underWay != null
                 && underWay != append
@@ -389,7 +390,7 @@ final class ProducerTable {
         List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > openMs);
         failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
-        for (Turn turn : turns.values()) {
+        for (PendingRequests turn : turns.values()) {
             late.addAll(take(turn.waiting, append -> ageMs(append, nowNs) > waitMs));
         }
         failAll(late, "what is under way of the same producer has no answer yet");

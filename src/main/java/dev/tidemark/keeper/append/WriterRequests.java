@@ -29,7 +29,7 @@ final class WriterRequests {
     /** Time at which the newest request was stored. Set by the history. */
     long lastMs = Long.MIN_VALUE;
     /** The client that sent the newest request. Set by the history. */
-    String client = Places.UNKNOWN;
+    String client = ClientSlots.UNKNOWN;
 
     private long epoch;
     private int size;

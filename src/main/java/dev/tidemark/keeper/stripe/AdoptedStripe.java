@@ -13,9 +13,9 @@ import dev.tidemark.keeper.ArchivedState.Archived;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.append.PendingAppend;
+import dev.tidemark.stream.AdoptedWriter.Entry;
+import dev.tidemark.stream.AdoptedWriter.Opened;
 import dev.tidemark.stream.Loss;
-import dev.tidemark.stream.TakeIn.Entry;
-import dev.tidemark.stream.TakeIn.Opened;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,7 +94,7 @@ public final class AdoptedStripe extends StripeOwner {
 
     /** The end of the stream; the caller adds the key's note. The stripe must be open. */
     public Opened end() {
-        boolean inDoubt = loop.reservation.doubts(stream.record());
+        boolean inDoubt = loop.reservation.mayLackEvents(stream.record());
         return new Opened(
                 newest,
                 stream.snapshot().end(),
@@ -107,7 +107,7 @@ public final class AdoptedStripe extends StripeOwner {
 
     // ---- entries ----
 
-    /** See {@link dev.tidemark.stream.TakeIn#take}. */
+    /** See {@link dev.tidemark.stream.AdoptedWriter#write}. */
     public long take(List<Entry> entries, List<Loss> lost) {
         if (!memory.isOpen()) {
             throw closed ? stream.gone() : new Problem(Problem.Kind.UNAVAILABLE, "the stream isn't open");
@@ -162,7 +162,7 @@ public final class AdoptedStripe extends StripeOwner {
                 entry.payload());
     }
 
-    /** See {@link dev.tidemark.stream.TakeIn#foldSoon}. */
+    /** See {@link dev.tidemark.stream.AdoptedWriter#foldSoon}. */
     public void foldSoon() {
         if (memory.isOpen()) {
             stream.folding.foldSoon();
@@ -205,7 +205,7 @@ public final class AdoptedStripe extends StripeOwner {
     @Override
     public void remember(List<Slice> found) {
         if (memory.isOpen()) {
-            memory.remember(found);
+            memory.cacheOlder(found);
         }
     }
 

@@ -40,7 +40,7 @@ public final class ForeignEntryCheck {
     /** True once a check has counted the ordinal that was left free for a loss. */
     private boolean hasSeenFreeOrdinal;
 
-    private boolean looking;
+    private boolean isChecking;
     private long searchAtNs;
 
     ForeignEntryCheck(StripeContext context, StripeMemory memory, VoidedOrdinals voided) {
@@ -54,11 +54,11 @@ public final class ForeignEntryCheck {
      * Checks the key, unless a check is in progress. True if the stripe must be fenced again, because the key is gone
      * or had a higher position.
      */
-    Future<Boolean> look(StripeAppender appender) {
-        if (looking) {
+    Future<Boolean> checkKey(StripeAppender appender) {
+        if (isChecking) {
             return Future.succeededFuture(false);
         }
-        looking = true;
+        isChecking = true;
         long seen = voided.archivedCount();
         long lastOrdinal = memory.lastOrdinal();
         return appender.census(context.stripe)
@@ -71,7 +71,7 @@ public final class ForeignEntryCheck {
                     if (census.exists() && (census.hasForeignEnd() || more)) {
                         return search(appender);
                     }
-                    return hasLess(appender, census, lastOrdinal).map(less -> {
+                    return lacksUnfolded(appender, census, lastOrdinal).map(less -> {
                         if (less && context.published.isReachable) {
                             memory.foldSoon();
                         }
@@ -79,7 +79,7 @@ public final class ForeignEntryCheck {
                     });
                 })
                 .onComplete(looked -> {
-                    looking = false;
+                    isChecking = false;
                     voidedSeen = looked.succeeded() ? seen : voidedSeen;
                 });
     }
@@ -89,7 +89,7 @@ public final class ForeignEntryCheck {
      *
      * @param lastOrdinal the newest acknowledged ordinal before the census
      */
-    private Future<Boolean> hasLess(StripeAppender appender, LiveLogCensus census, long lastOrdinal) {
+    private Future<Boolean> lacksUnfolded(StripeAppender appender, LiveLogCensus census, long lastOrdinal) {
         if (!census.exists()) {
             LOG.warn("stripe {}: others removed its key, or put another in its place", context.stripe);
             return Future.succeededFuture(lastOrdinal > memory.archivedOrdinal());

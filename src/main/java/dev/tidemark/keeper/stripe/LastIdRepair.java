@@ -6,7 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import io.vertx.core.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,13 +32,13 @@ final class LastIdRepair {
     private final StripeAppender appender;
     private final Mint mint;
     private final long expectedMs;
-    private final Witness witness;
+    private final ExpectedEntry witness;
 
     /**
      * @param expectedMs latest time of our ids, as far as is known here
      * @param witness an entry that the key must have if it is this stripe's
      */
-    LastIdRepair(StripeContext context, StripeAppender appender, Mint mint, long expectedMs, Witness witness) {
+    LastIdRepair(StripeContext context, StripeAppender appender, Mint mint, long expectedMs, ExpectedEntry witness) {
         this.context = context;
         this.appender = appender;
         this.mint = mint;
@@ -62,7 +62,7 @@ final class LastIdRepair {
 
     /** The state of this stripe's own key. A foreign key under its name is moved aside first. */
     private Future<LiveLogState> ownState() {
-        return appender.prove(context.stripe, witness).compose(displaced -> {
+        return appender.verifyKey(context.stripe, witness).compose(displaced -> {
             if (!displaced.to().isEmpty()) {
                 context.loop.counters.quarantined.add(displaced.entries());
                 LOG.warn(

@@ -84,7 +84,7 @@ final class LossRules {
      * True if the data directory shows the loss at the end even without the stream's record, whose losses older
      * versions don't read.
      */
-    static boolean isWitnessed(StripeEvidence e) {
+    static boolean isVisibleWithoutRecord(StripeEvidence e) {
         return !lostAtEnd(e).equals(Position.ZERO)
                 && (lacksAcknowledged(e) || e.start().suspected().isAfter(e.newest()));
     }
@@ -93,7 +93,7 @@ final class LossRules {
      * True if the key is older than the archive, and only the clean stop shows that nothing is lost. A start after a
      * kill would report a loss for that key, unless it is fenced now.
      */
-    static boolean isKeyExcused(StripeEvidence e) {
+    static boolean olderKeyNeedsFence(StripeEvidence e) {
         return e.start().isAllFolded() && isKeyOlder(e);
     }
 

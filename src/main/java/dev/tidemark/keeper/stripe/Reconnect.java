@@ -45,13 +45,13 @@ public final class Reconnect {
     /** The newest ordinal in Redis when Redis was found to have lost entries; -1 if that never happened. */
     private long lackingSince = -1;
 
-    private GivenOrdinals givenAtOpening = GivenOrdinals.NONE;
+    private ReturnedEntryRules givenAtOpening = ReturnedEntryRules.NONE;
     /** {@link #givenAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
-    private GivenOrdinals given = GivenOrdinals.NONE;
+    private ReturnedEntryRules given = ReturnedEntryRules.NONE;
 
-    private boolean hasLess;
+    private boolean redisLostEntries;
     /** The last fence if it was an ordinary id, which marks a loss; otherwise {@link Position#ZERO}. */
-    private Position evidence = Position.ZERO;
+    private Position lossFence = Position.ZERO;
     /** True if the archive has all events, so that the next fence needn't mark a loss. */
     private boolean isArchived;
 
@@ -61,7 +61,7 @@ public final class Reconnect {
     }
 
     /** Records the last entry and the key's position at the opening of the stripe. */
-    void opened(Position keyPosition, GivenOrdinals given) {
+    void opened(Position keyPosition, ReturnedEntryRules given) {
         givenAtOpening = given;
         this.given = given;
         startEntry = memory.lastEntry();
@@ -88,7 +88,7 @@ public final class Reconnect {
      * append in flight can add to them.
      */
     Future<List<Event>> resume(StripeAppender appender) {
-        hasLess = false;
+        redisLostEntries = false;
         Position lastEntry = memory.lastEntry();
         // A fold doesn't clear this state, because the next owner of a cluster's shard has only what was uploaded.
         boolean stillLacking = memory.lastOrdinal() == lackingSince;
@@ -103,13 +103,13 @@ public final class Reconnect {
                 .startAbove()
                 .compose(there -> withoutReturned(appender, there))
                 .compose(there -> {
-                    hasLess = hasLess(there, lastEntry);
-                    lackingSince = hasLess ? memory.lastOrdinal() : lackingSince;
+                    redisLostEntries = redisLostEntries(there, lastEntry);
+                    lackingSince = redisLostEntries ? memory.lastOrdinal() : lackingSince;
                     // A fence with an ordinary id shows the next start that events are missing below it, until an event
                     // follows.
-                    boolean tells = (hasLess || endsWithLoss || stillLacking) && !isArchived;
-                    Position fence = tells ? fenceThatTells(endsWithLoss) : context.mint.fence(0);
-                    evidence = tells ? fence : Position.ZERO;
+                    boolean tells = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
+                    Position fence = tells ? fenceForLoss(endsWithLoss) : context.mint.fence(0);
+                    lossFence = tells ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
                 .compose(fence ->
@@ -140,13 +140,13 @@ public final class Reconnect {
      * A fence that marks a loss. If the stripe ends with a known loss, the fence names that one: everything that Redis
      * can lack lies below its end.
      */
-    private Position fenceThatTells(boolean endsWithLoss) {
+    private Position fenceForLoss(boolean endsWithLoss) {
         return endsWithLoss
                 ? context.mint.fenceAfterLoss(0, memory.losses().all().get(0).through())
                 : context.mint.next(0);
     }
 
-    private boolean hasLess(LiveLogState there, Position lastEntry) {
+    private boolean redisLostEntries(LiveLogState there, Position lastEntry) {
         // All stripes share the watermark, so a stripe without new events since the opening may correctly stand below
         // it. The position that its key had at the opening counts then.
         Position known = lastEntry.equals(startEntry) ? startPosition : lastEntry;
@@ -160,13 +160,13 @@ public final class Reconnect {
      * removes that marker.
      */
     boolean outdateEvidence() {
-        isArchived = evidence.isAfter(memory.lastEvent());
+        isArchived = lossFence.isAfter(memory.lastEvent());
         return isArchived;
     }
 
     /** True if the last try found that Redis has less than was acknowledged. */
     boolean foundLess() {
-        return hasLess;
+        return redisLostEntries;
     }
 
     /** Records that the last try has failed: the stripe is still cut off. */
@@ -176,7 +176,7 @@ public final class Reconnect {
             LOG.warn("stripe {} can't resume yet: {}", context.stripe, why);
         }
         trouble = why;
-        refusal = cause instanceof LiveLogException answer && answer.kind().isAnswer() ? answer : null;
+        refusal = cause instanceof LiveLogException answer && answer.kind().isResponse() ? answer : null;
         context.loop.notOpened(cause);
         // Foreign data under one stream's key doesn't count as stuck: health only warns, and the server stays ready.
         if (lastsTooLong() && (refusal == null || refusal.kind() != LiveLogException.Kind.WRONG_KEY)) {
@@ -186,19 +186,19 @@ public final class Reconnect {
     }
 
     /** The response to an append that arrives when {@link #lastsTooLong} is true. */
-    Problem outOfReach(Stored stored) {
+    Problem unreachableProblem(Stored stored) {
         LiveLogException said = refusal;
         if (said != null && !said.kind().retryable()) {
             return Refusals.refused(said);
         }
-        String why = obstacle();
+        String why = failureReason();
         return Problem.unavailable(stored, "the live log can't be reached" + (why.isEmpty() ? "" : ": " + why));
     }
 
     /** The reason why the stripe can't resume, for messages; empty if unknown. */
-    String obstacle() {
+    String failureReason() {
         LiveLogException said = refusal;
         String why = said == null ? context.loop.trouble() : String.valueOf(said.getMessage());
-        return why.isEmpty() ? context.loop.reservation.trouble() : why;
+        return why.isEmpty() ? context.loop.reservation.lastError() : why;
     }
 }

@@ -6,7 +6,7 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.KeeperLoop;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.LastAcknowledged;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
@@ -47,7 +47,7 @@ public final class StripeContext {
      * bound, so a clock that was wrong while nothing was stored changes nothing.
      */
     public long nowMs() {
-        Siblings siblings = stream.siblings;
+        MemberProgress siblings = stream.siblings;
         long timeMs = siblings == null ? clock.wallMs() : siblings.idTimeMs(clock.wallMs());
         return Math.max(Math.max(reachedMs, mint.last().ms()), timeMs);
     }

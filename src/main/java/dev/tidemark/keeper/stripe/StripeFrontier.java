@@ -111,7 +111,7 @@ public final class StripeFrontier {
         long windowMs = stream.settings().acceptanceWindowMs();
         Position streamNewest = several ? stream.newest() : Position.max(tail, stream.reached());
         context.reached(streamNewest.ms());
-        context.loop.reservation.ensure(streamNewest.ms());
+        context.loop.reservation.raiseIfNear(streamNewest.ms());
         reached(streamNewest);
         openFromMs = clock.wallMs() - windowMs;
         Position target = several || windowMs > 0 ? Position.min(EventId.lastBefore(openFromMs), newest) : tail;
@@ -123,7 +123,7 @@ public final class StripeFrontier {
         // Later events get no ids below this, even if ids are ahead of the clock.
         target = Position.max(target, EventId.lastBefore(newest.ms() - windowMs));
         // The frontier stays below the id reservation's limit, because it starts there after a kill.
-        raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
+        raise(Position.min(target, EventId.lastBefore(context.loop.reservation.limitMs() - 1)));
         raise(stream.folding.finalEarly());
     }
 
@@ -156,8 +156,8 @@ public final class StripeFrontier {
             steppedNs = clock.monotonicNs();
         }
         context.reached(aboveMs);
-        context.loop.reservation.ensure(aboveMs);
-        raise(Position.min(target, EventId.lastBefore(context.loop.reservation.highMs() - 1)));
+        context.loop.reservation.raiseIfNear(aboveMs);
+        raise(Position.min(target, EventId.lastBefore(context.loop.reservation.limitMs() - 1)));
     }
 
     /** Moves the frontier to {@code target}, or as near as the appends in flight allow. A stopped keeper's frontier stays for its successor. */

@@ -8,11 +8,11 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.keeper.RefusedFor;
 import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.keeper.append.EventNumbering;
 import dev.tidemark.keeper.append.PendingAppend;
 import dev.tidemark.keeper.append.Refusals;
+import dev.tidemark.keeper.memory.RefusalReason;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * refuses whatever the old connection may still deliver. After that, the keeper reads what Redis really holds, acknowledges the appends
  * that are there, and sends the others again.
  *
- * <p>After an unexpected failure a new keeper takes over; see {@link Breakdown}. Everything here runs on the keeper's event loop.
+ * <p>After an unexpected failure a new keeper takes over; see {@link KeeperFailure}. Everything here runs on the keeper's event loop.
  */
 public final class StripeKeeper extends StripeOwner {
     private static final Logger LOG = LoggerFactory.getLogger(StripeKeeper.class);
@@ -57,7 +57,7 @@ public final class StripeKeeper extends StripeOwner {
      * How long an append from a broken connection may still reach Redis. Until then the key must stay, because its
      * fence refuses such appends.
      */
-    private static final long STRAY_MS = 600_000;
+    private static final long LATE_APPEND_MS = 600_000;
 
     private static final List<PendingAppend> NONE = List.of();
 
@@ -75,13 +75,13 @@ public final class StripeKeeper extends StripeOwner {
     private final EventNumbering numbering;
     private final Reconnect reconnect;
     private final ForeignEntryCheck foreignEntries;
-    private final LossRecord lossRecord;
+    private final LossRecorder lossRecord;
     /** The failure of the keeper before this one, if there was one. */
-    private Breakdown lastBreakdown;
+    private KeeperFailure lastBreakdown;
 
     private State state = State.COLD;
     /** Monotonic time of the last connection that was lost with appends in flight; 0 if there was none. */
-    private long partedNs;
+    private long disconnectedNs;
     /** Completes with the outcome of the opening that is in progress, or that comes next. */
     private Promise<Void> opening = Promise.promise();
 
@@ -89,12 +89,12 @@ public final class StripeKeeper extends StripeOwner {
     private Future<Void> lastTransition = Future.succeededFuture();
 
     /** @param lastBreakdown the failure of the keeper that this one replaces */
-    public StripeKeeper(KeeperStream stream, int index, Keeper keeper, Breakdown lastBreakdown) {
+    public StripeKeeper(KeeperStream stream, int index, Keeper keeper, KeeperFailure lastBreakdown) {
         super(stream, index, keeper.loop);
         this.lastBreakdown = lastBreakdown;
         this.keeper = keeper;
         this.numbering = new EventNumbering(context, memory);
-        this.lossRecord = new LossRecord(context, memory);
+        this.lossRecord = new LossRecorder(context, memory);
         this.reconnect = new Reconnect(context, memory);
         this.foreignEntries = new ForeignEntryCheck(context, memory, numbering.voided);
     }
@@ -121,7 +121,7 @@ public final class StripeKeeper extends StripeOwner {
             } else if (state == State.OPEN && queue.firstWaiting() == null) {
                 send(append);
             } else if (state == State.PARTED && reconnect.lastsTooLong()) {
-                append.fail(reconnect.outOfReach(queue.storedBefore(append)));
+                append.fail(reconnect.unreachableProblem(queue.storedBefore(append)));
             } else {
                 enqueue(append);
             }
@@ -138,7 +138,7 @@ public final class StripeKeeper extends StripeOwner {
     private void send(PendingAppend append) {
         StripeAppender appender = loop.appender();
         if (appender == null) {
-            part();
+            disconnect();
             enqueue(append);
         } else if (queue.prepare(append, numbering)) {
             NewEntries entries = numbering.entries(append, appender);
@@ -151,7 +151,7 @@ public final class StripeKeeper extends StripeOwner {
                             failed(append, answer.cause());
                         }
                     }));
-            loop.asked();
+            loop.appendSent();
         } else {
             // The append was refused, or waits: for reserved ids, or for its producer's history.
             restoreProducers();
@@ -168,9 +168,9 @@ public final class StripeKeeper extends StripeOwner {
         }
         restoreProducers();
         next = queue.firstWaiting();
-        while (state == State.OPEN && next != null && queue.mayGo(next) && numbering.isReserved(next)) {
+        while (state == State.OPEN && next != null && queue.maySend(next) && numbering.isReserved(next)) {
             PendingAppend waited = queue.takeWaiting();
-            if (!waited.isAnswered()) {
+            if (!waited.hasResponse()) {
                 guard(List.of(waited), () -> send(waited));
             }
             next = queue.firstWaiting();
@@ -188,11 +188,11 @@ public final class StripeKeeper extends StripeOwner {
     // ---- responses ----
 
     private void acknowledged(PendingAppend append) {
-        loop.answered();
-        if (queue.isBehindAnOpenOne(append)) {
+        loop.responded();
+        if (queue.followsUnknownOutcome(append)) {
             append.decidedByFence = true;
             afterAnswer();
-        } else if (queue.land(append)) {
+        } else if (queue.removeInFlight(append)) {
             store(append);
             memory.publish();
             foldIfFinished();
@@ -228,34 +228,34 @@ public final class StripeKeeper extends StripeOwner {
 
     private void failed(PendingAppend append, Throwable cause) {
         LiveLogException failure = Refusals.ofLiveLog(cause);
-        if (failure.kind().isAnswer()) {
-            loop.answered();
+        if (failure.kind().isResponse()) {
+            loop.responded();
         }
         if (state == State.CLOSED) {
             return;
         }
         if (!failure.kind().notExecuted()) {
             append.decidedByFence = true;
-            part();
+            disconnect();
         } else if (failure.kind().asksForFence()) {
             // The append stays among those in flight. Once the stripe is fenced, they are all sent again in order.
             LOG.warn("stripe {}: {}; it is fenced again", context.stripe, failure.getMessage());
             append.decidedByFence = true;
             append.refusedForNow = true;
-            part();
+            disconnect();
             afterAnswer();
-        } else if (queue.land(append)) {
+        } else if (queue.removeInFlight(append)) {
             numbering.refused(append, queue.inFlight().isEmpty());
             Problem refusal = Refusals.refused(failure);
-            if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY && queue.bounce(append, refusal)) {
+            if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY && queue.retryAfterOom(append, refusal)) {
                 afterAnswer();
                 return;
             }
             append.fail(refusal);
             if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY) {
-                loop.counters.refused(RefusedFor.REDIS_MEMORY, loop.clock.monotonicNs());
+                loop.counters.refused(RefusalReason.REDIS_MEMORY, loop.clock.monotonicNs());
             } else if (failure.kind() == LiveLogException.Kind.NOT_SENT && loop.appender() == null) {
-                part();
+                disconnect();
             }
             afterAnswer();
         }
@@ -275,7 +275,7 @@ public final class StripeKeeper extends StripeOwner {
     // ---- unexpected failures ----
 
     /**
-     * Runs a step, and treats any exception as a {@link Breakdown}.
+     * Runs a step, and treats any exception as a {@link KeeperFailure}.
      *
      * @param concerned appends that the step handles, and that are held nowhere else
      */
@@ -289,7 +289,7 @@ public final class StripeKeeper extends StripeOwner {
 
     /** Handles an unexpected failure: fails all appends, and lets another keeper take over. */
     private void breakDown(Throwable failure, List<PendingAppend> concerned) {
-        Breakdown now = lastBreakdown.next(context.stripe, failure, loop.clock.monotonicNs(), context.mint.last());
+        KeeperFailure now = lastBreakdown.next(context.stripe, failure, loop.clock.monotonicNs(), context.mint.last());
         concerned.forEach(append -> append.abandon(now.problem(Problem.Stored.UNKNOWN)));
         become(State.CLOSED);
         queue.abandonAll(now);
@@ -356,7 +356,7 @@ public final class StripeKeeper extends StripeOwner {
         memory.openWindow();
         memory.publish();
         if (found.isCutOff()) {
-            part();
+            disconnect();
         }
         opening.complete();
         keeper.watch(this);
@@ -396,15 +396,15 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public void disconnected() {
         queue.inFlight().forEach(append -> append.decidedByFence = true);
-        part();
+        disconnect();
     }
 
-    private void part() {
+    private void disconnect() {
         if (state == State.OPEN || state == State.RESUMING) {
-            partedNs = queue.isEmpty() ? partedNs : loop.clock.monotonicNs() | 1;
+            disconnectedNs = queue.isEmpty() ? disconnectedNs : loop.clock.monotonicNs() | 1;
             reconnect.begin();
             become(State.PARTED);
-            stream.advanced();
+            stream.wakeFollowers();
             keeper.watch(this);
         }
     }
@@ -412,7 +412,7 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public void tryResume() {
         StripeAppender appender = loop.appender();
-        if (state != State.PARTED || appender == null || !reconnect.mayTry() || !queue.answersAreIn()) {
+        if (state != State.PARTED || appender == null || !reconnect.mayTry() || !queue.noResponsePending()) {
             return;
         }
         become(State.RESUMING);
@@ -427,7 +427,7 @@ public final class StripeKeeper extends StripeOwner {
                 memory.endWindow();
             }
             if (found.succeeded()) {
-                List<PendingAppend> open = queue.landAll();
+                List<PendingAppend> open = queue.drainInFlight();
                 guard(open, () -> resumed(open, found.result()));
             } else {
                 reconnect.failed(found.cause());
@@ -466,10 +466,10 @@ public final class StripeKeeper extends StripeOwner {
         StripeAppender appender = loop.appender();
         if (state == State.OPEN && appender != null) {
             foreignEntries
-                    .look(appender)
+                    .checkKey(appender)
                     .onSuccess(mustFence -> guard(NONE, () -> {
                         if (mustFence && state == State.OPEN) {
-                            part();
+                            disconnect();
                             tryResume();
                         }
                     }));
@@ -482,7 +482,7 @@ public final class StripeKeeper extends StripeOwner {
     public void tick() {
         guard(NONE, () -> {
             PendingAppend first = queue.firstWaiting();
-            if (state == State.COLD && (lastBreakdown.happened() || (first != null && queue.mayGo(first)))) {
+            if (state == State.COLD && (lastBreakdown.happened() || (first != null && queue.maySend(first)))) {
                 open();
             }
             if (state != State.CLOSED) {
@@ -491,10 +491,10 @@ public final class StripeKeeper extends StripeOwner {
             memory.tick();
             long waitMs = switch (state) {
                 case OPENING -> loop.openMsMax();
-                case OPEN -> loop.turnMsMax();
+                case OPEN -> loop.queueMsMax();
                 default -> loop.limits.resumeMs();
             };
-            queue.expire(waitMs, reconnect.obstacle());
+            queue.expire(waitMs, reconnect.failureReason());
             tryResume();
             sendWaiting();
         });
@@ -528,16 +528,16 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public void remember(List<Slice> newest) {
         if (memory.isOpen()) {
-            guard(NONE, () -> memory.remember(newest));
+            guard(NONE, () -> memory.cacheOlder(newest));
         }
     }
 
     @Override
-    public boolean mayRest(@Nullable Position folded, Position lostThrough) {
+    public boolean mayBecomeIdle(@Nullable Position folded, Position lostThrough) {
         if (!queue.isEmpty()
                 || stream.hasFollowers()
                 || lossRecord.isDue()
-                || (partedNs != 0 && context.sinceMs(partedNs) < STRAY_MS)) {
+                || (disconnectedNs != 0 && context.sinceMs(disconnectedNs) < LATE_APPEND_MS)) {
             return false;
         }
         if (folded == null) {
@@ -550,7 +550,7 @@ public final class StripeKeeper extends StripeOwner {
         if (isArchived && reconnect.outdateEvidence()) {
             // Fence again to remove the marker of a loss. An idle stream's key may stay, and its next opening would
             // report a gap.
-            part();
+            disconnect();
             tryResume();
             return false;
         }

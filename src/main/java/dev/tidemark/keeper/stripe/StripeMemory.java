@@ -9,12 +9,12 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.keeper.ArchivedState.Archived;
+import dev.tidemark.keeper.FoldCallbacks;
 import dev.tidemark.keeper.Keeper;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.keeper.MemoryRelief;
-import dev.tidemark.keeper.SealedChunks;
-import dev.tidemark.keeper.Siblings;
+import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.keeper.append.AppendQueue;
+import dev.tidemark.keeper.memory.MemoryEviction;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.stream.ArrivalLog;
 import dev.tidemark.stream.ChunkLog;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
 
-    /** Most bytes that {@link #remember} takes from one read, because copying them blocks the event loop. */
+    /** Most bytes that {@link #cacheOlder} takes from one read, because copying them blocks the event loop. */
     private static final long REMEMBERED_BYTES_MAX = 8 << 20;
 
     private final StripeContext context;
@@ -68,12 +68,12 @@ public final class StripeMemory {
     private long usedNs;
 
     /**
-     * The oldest sealed chunk that {@link MemoryRelief} knows of. {@link #place} is the stripe's entry in that class's
+     * The oldest sealed chunk that {@link MemoryEviction} knows of. {@link #place} is the stripe's entry in that class's
      * queue.
      */
     private @Nullable Chunk oldest;
 
-    private MemoryRelief.@Nullable Oldest place;
+    private MemoryEviction.@Nullable Oldest place;
 
     /** @param queue the appends in flight, which hold back the frontier */
     StripeMemory(StripeContext context, AppendQueue queue) {
@@ -110,7 +110,7 @@ public final class StripeMemory {
         opened.newest.forEach(this::store);
         timeline.seal();
         usedNs = context.clock.monotonicNs();
-        Siblings siblings = stream.siblings;
+        MemberProgress siblings = stream.siblings;
         if (siblings != null) {
             // This frontier may have been reported to readers of the whole stream as final.
             context.reached(frontier().position().ms() + 1);
@@ -322,7 +322,7 @@ public final class StripeMemory {
     /** Publishes a new snapshot, with the acknowledged events and the frontier. */
     void publish() {
         if (window != null) {
-            settle(window.arrivals());
+            finalizePassed(window.arrivals());
         } else {
             advance();
         }
@@ -348,7 +348,7 @@ public final class StripeMemory {
      * Moves the frontier, then moves the events that it has passed into the timeline. If too many bytes are provisional, the frontier goes
      * further than usual.
      */
-    private void settle(ArrivalLog arrivals) {
+    private void finalizePassed(ArrivalLog arrivals) {
         if (holdsTooMuch()) {
             // All stripes must end their windows early too, or none of these events could be folded.
             stream.folding.finalEarly(arrivals.excess(provisionalBytesMax()));
@@ -483,7 +483,7 @@ public final class StripeMemory {
         }
     }
 
-    /** See {@link SealedChunks#lost}. A fold that failed reports the same loss again. */
+    /** See {@link FoldCallbacks#lost}. A fold that failed reports the same loss again. */
     public void lost(Loss loss) {
         if (isOpen() && !losses.all().contains(loss)) {
             losses = losses.and(List.of(loss));
@@ -491,10 +491,10 @@ public final class StripeMemory {
         }
     }
 
-    /** See {@link SealedChunks#nothingIsLeft}. */
+    /** See {@link FoldCallbacks#nothingIsLeft}. */
     public void nothingIsLeft(Gap range, long ordinal) {
         if (isOpen()) {
-            timeline().nothingIsLeft(range, ordinal);
+            timeline().lowerFloorAcross(range, ordinal);
             publish();
         }
     }
@@ -503,7 +503,7 @@ public final class StripeMemory {
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
-        ChunkLog.Leaving isSurplus = (chunk, freed) -> {
+        ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
             return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.spares(chunk)));
         };
@@ -536,10 +536,10 @@ public final class StripeMemory {
      * Caches archived events that a read has fetched from below memory. Ignores them if they don't adjoin the events
      * here, or if they are too large.
      */
-    void remember(List<Slice> found) {
+    void cacheOlder(List<Slice> found) {
         ChunkLog chunks = timeline();
         List<Slice> older = Slice.through(found, chunks.floor());
-        if (window != null || older.isEmpty() || !joins(older, chunks.floorOrdinal())) {
+        if (window != null || older.isEmpty() || !isContiguous(older, chunks.floorOrdinal())) {
             return;
         }
         long bytes = Slice.jsonBytes(older);
@@ -554,7 +554,7 @@ public final class StripeMemory {
     }
 
     /** True if the events are archived, and their ordinals run up to {@code ordinal} without a hole. */
-    private boolean joins(List<Slice> older, long ordinal) {
+    private boolean isContiguous(List<Slice> older, long ordinal) {
         long next = ordinal - Slice.count(older);
         for (Slice slice : older) {
             for (int i = slice.from(); i < slice.to(); i++) {

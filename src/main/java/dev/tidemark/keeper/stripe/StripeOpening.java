@@ -21,7 +21,7 @@ import dev.tidemark.keeper.stripe.StripeEvidence.Stripe;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.livelog.StripeAppender.Witness;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
@@ -60,7 +60,7 @@ public final class StripeOpening {
     private final StripeAppender appender;
     private final Mint mint;
     /** The failure of the stripe's last keeper in this process. */
-    private final Breakdown before;
+    private final KeeperFailure before;
 
     private final LastAcknowledged.Stripe acknowledged;
     /** Null for a stream that was just created, which is opened without any request. */
@@ -97,7 +97,7 @@ public final class StripeOpening {
 
     public Losses losses = Losses.NONE;
 
-    /** See {@link LossRules#isWitnessed}. */
+    /** See {@link LossRules#isVisibleWithoutRecord}. */
     boolean isWitnessed;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
@@ -108,7 +108,7 @@ public final class StripeOpening {
     public @Nullable String sequence;
 
     private StripeOpening(
-            StripeContext context, StripeAppender appender, ArchivedState.Archived archived, Breakdown before) {
+            StripeContext context, StripeAppender appender, ArchivedState.Archived archived, KeeperFailure before) {
         this.context = context;
         this.reservation = context.loop.reservation;
         this.appender = appender;
@@ -129,7 +129,7 @@ public final class StripeOpening {
         return !appender.equals(context.loop.appender());
     }
 
-    static Future<StripeOpening> open(StripeContext context, Breakdown before) {
+    static Future<StripeOpening> open(StripeContext context, KeeperFailure before) {
         StripeAppender appender = context.loop.appender();
         if (appender == null) {
             return Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the live log can't be reached"));
@@ -207,7 +207,7 @@ public final class StripeOpening {
         // If later acknowledgements may be missing, the stored entry may be folded and trimmed by now. Then the key
         // needn't hold it.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
-        Witness witness = mustBeThere ? acknowledged.witness() : Witness.NONE;
+        ExpectedEntry witness = mustBeThere ? acknowledged.witness() : ExpectedEntry.NONE;
         Future<Boolean> wentBack = acknowledged.isCertain()
                 ? Future.succeededFuture(false)
                 : reservation.acknowledged().isRedisOlder();
@@ -238,7 +238,7 @@ public final class StripeOpening {
         }
         return reservation.needsFence(context.stream.createdHere())
                         || before.happened()
-                        || LossRules.isKeyExcused(found)
+                        || LossRules.olderKeyNeedsFence(found)
                 ? appender.fence(context.stripe, mint.fence(reservation.startMs()))
                 : Future.succeededFuture();
     }
@@ -265,7 +265,7 @@ public final class StripeOpening {
     private Future<StripeEvidence> gather(LiveLogState there) {
         StripeEvidence first = evidence(new StripeEvidence.Key(there, 0, Position.ZERO));
         Future<Position> watermark = LossRules.needsCopiedWatermark(first)
-                ? context.loop.archive.copiedSeam(context.stream)
+                ? context.loop.archive.watermarkInRedis(context.stream)
                 : Future.succeededFuture(Position.ZERO);
         return watermark.compose(
                 copied -> (LossRules.needsNewestOrdinal(first) ? newestOrdinal() : Future.succeededFuture(0L))
@@ -274,17 +274,17 @@ public final class StripeOpening {
 
     private Future<StripeEvidence> withoutReturned(StripeEvidence found) {
         LiveLogState key = found.key().state();
-        return withRepeats(GivenOrdinals.of(archived, context.stream.stripes()), found)
+        return withRepeats(ReturnedEntryRules.of(archived, context.stream.stripes()), found)
                 .compose(given -> given.isReturned(found.key().newestOrdinal(), key.last())
                         ? given.removeReturned(context, appender, key).compose(this::gather)
                         : Future.succeededFuture(found));
     }
 
     /**
-     * Applies {@link GivenOrdinals#andRepeats}. The entries above the watermark are read only if the key ends inside
+     * Applies {@link ReturnedEntryRules#andRepeats}. The entries above the watermark are read only if the key ends inside
      * the recorded loss.
      */
-    private Future<GivenOrdinals> withRepeats(GivenOrdinals given, StripeEvidence found) {
+    private Future<ReturnedEntryRules> withRepeats(ReturnedEntryRules given, StripeEvidence found) {
         StoredLoss loss = found.recorded();
         Position end = found.key().state().last();
         if (loss == null
@@ -305,11 +305,11 @@ public final class StripeOpening {
     }
 
     /** The ordinals that the archive and this opening have assigned. */
-    GivenOrdinals given() {
+    ReturnedEntryRules given() {
         // An append of the previous process may have arrived between the evidence and the fence.
         Position found = Position.max(
                 evidence == null ? Position.ZERO : evidence.newest(), last == null ? Position.ZERO : last.entry());
-        GivenOrdinals given = GivenOrdinals.of(archived, context.stream.stripes())
+        ReturnedEntryRules given = ReturnedEntryRules.of(archived, context.stream.stripes())
                 .and(lastOrdinal + 1, lastPossible)
                 .andNoneBetween(found, lastPossible);
         long free = losses.freeOrdinal();
@@ -476,7 +476,7 @@ public final class StripeOpening {
             Position lastId = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
             Loaded loaded = new Loaded(newest, windowed, after, floorOrdinal, lastOrdinal, aroundRecorded, lastId);
             losses = LossRules.losses(evidence, loaded, finish != null);
-            isWitnessed = LossRules.isWitnessed(evidence);
+            isWitnessed = LossRules.isVisibleWithoutRecord(evidence);
         }
         if (!lacksEnd && !losses.all().isEmpty()) {
             LOG.warn("stripe {}: acknowledged events are missing: {}", context.stripe, losses.ofAcknowledged());

@@ -77,12 +77,12 @@ public abstract class StripeOwner {
     /** See {@link StripeMemory#retireIfUnused}. */
     public abstract void retireIfUnused();
 
-    /** True if nothing is lost when this owner is closed now; see {@link dev.tidemark.keeper.Keepers#rest}. */
-    public boolean mayRest(@Nullable Position folded, Position lostThrough) {
+    /** True if nothing is lost when this owner is closed now; see {@link dev.tidemark.keeper.Keepers#makeIdle}. */
+    public boolean mayBecomeIdle(@Nullable Position folded, Position lostThrough) {
         return false;
     }
 
-    /** See {@link StripeMemory#remember}. */
+    /** See {@link StripeMemory#cacheOlder}. */
     public abstract void remember(List<Slice> newest);
 
     /**

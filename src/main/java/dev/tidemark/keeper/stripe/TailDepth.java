@@ -3,12 +3,12 @@ package dev.tidemark.keeper.stripe;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.livelog.PageWalk;
+import dev.tidemark.livelog.PageCollector;
 
 /** Decides how many of a stripe's newest events stay in memory once they are folded. On the keeper's event loop. */
 final class TailDepth {
     /** Events that stay without any reader. */
-    static final int SHORT = PageWalk.SHORT;
+    static final int SHORT = PageCollector.SHORT;
 
     /** Events that stay for followers, so that a fold rarely overtakes one. */
     private static final int FOLLOWED = 1_024;
@@ -35,7 +35,7 @@ final class TailDepth {
     static boolean followsReaders(StripeContext context) {
         KeeperStream stream = context.stream;
         return context.loop.limits.followsReaders()
-                && context.loop.archive.isHere()
+                && context.loop.archive.isReadable()
                 && !stream.isMerged()
                 && stream.settings().arrivesInOrder()
                 && !stream.record().settings().containsKey(Setting.TAIL_CAPACITY);

@@ -17,7 +17,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.livelog.EntryEnd;
 import dev.tidemark.livelog.LiveLogException;
-import dev.tidemark.livelog.PageWalk;
+import dev.tidemark.livelog.PageCollector;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
@@ -53,18 +53,18 @@ public final class EntryDecoder {
     }
 
     /** An entry with its events: one, those of a pack, or none if the entry is foreign. */
-    public PageWalk.Entry entry(@Nullable Response entry) {
+    public PageCollector.Entry entry(@Nullable Response entry) {
         Position id = entryId(entry);
         Event event = decode(entry);
         if (event != null) {
-            return new PageWalk.Entry(id, List.of(event), "", event.payload().length);
+            return new PageCollector.Entry(id, List.of(event), "", event.payload().length);
         }
         try {
             Position exact = read(entry);
             Block block = block();
-            return new PageWalk.Entry(id, new PackedEvents(rows(block, exact)), "", block.inflatedBytes());
+            return new PageCollector.Entry(id, new PackedEvents(rows(block, exact)), "", block.inflatedBytes());
         } catch (LiveLogException foreign) {
-            return new PageWalk.Entry(
+            return new PageCollector.Entry(
                     id,
                     List.of(),
                     known(entry).get(0).toString(),

@@ -36,7 +36,7 @@ final class ChildLimits {
     }
 
     /** The command that restricts a running Redis to the rights of {@link #BUNDLED_USER}. */
-    static Request narrow() {
+    static Request restrictCommands() {
         return request("acl setuser default " + COMMANDS);
     }
 

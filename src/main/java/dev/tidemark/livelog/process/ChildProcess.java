@@ -84,13 +84,13 @@ final class ChildProcess {
         Optional<ProcessHandle> left = find(known);
         if (left.isPresent()) {
             Path last = known.socket().isEmpty() ? ChildSocket.in(directory) : Path.of(known.socket());
-            if (Files.exists(last) && ChildSocket.isPrivate(last.resolveSibling("")) && answers(left.get(), last)) {
+            if (Files.exists(last) && ChildSocket.isPrivate(last.resolveSibling("")) && awaitReady(left.get(), last)) {
                 configure(last, "appendfsync", settings.appendfsync());
                 configure(last, "maxmemory", Long.toString(settings.maxmemory()));
                 Running found = new Running(left.get(), last, true);
                 emptyLogs(last);
                 if (isShipped(found)) {
-                    narrow(last);
+                    restrictCommands(last);
                 }
                 return found;
             }
@@ -132,7 +132,7 @@ final class ChildProcess {
                 .orElse("");
     }
 
-    private void note(ProcessHandle process, Path socket) throws IOException {
+    private void writeChildFile(ProcessHandle process, Path socket) throws IOException {
         new ChildFile(socket.toString(), process.pid(), identity(process)).write(directory);
     }
 
@@ -175,13 +175,13 @@ final class ChildProcess {
     }
 
     /** Waits until a Redis is ready. False if the process has exited, or is silent for too long. There is no time limit while Redis loads its data. */
-    private boolean answers(ProcessHandle process, Path socket) throws IOException {
+    private boolean awaitReady(ProcessHandle process, Path socket) throws IOException {
         long silentSince = clock.monotonicNs();
         while (!hasEnded(process) && !givingUp && elapsedMs(silentSince) <= settings.startTimeoutMs()) {
             String info = Files.exists(socket) ? ask(socket, Request.cmd(Command.INFO)) : "";
             if (info.contains("process_id:" + process.pid() + "\r\n")) {
                 if (!info.contains("\r\nloading:1\r\n")) {
-                    note(process, socket);
+                    writeChildFile(process, socket);
                     return true;
                 }
                 silentSince = clock.monotonicNs();
@@ -202,8 +202,9 @@ final class ChildProcess {
     private void emptyLogs(Path socket) throws IOException {
         String failure = sendAll(
                 socket,
-                link -> Future.all(
-                        ChildLimits.emptyLogs().stream().map(link::ask).toList()));
+                link -> Future.all(ChildLimits.emptyLogs().stream()
+                        .map(link::sendIfAllowed)
+                        .toList()));
         if (!failure.isEmpty()) {
             LOG.warn("The child Redis may keep parts of payloads in its logs of commands: {}", failure);
         }
@@ -212,13 +213,13 @@ final class ChildProcess {
     /**
      * Limits the commands of a bundled Redis that an earlier release has started. The configuration file records this step, because Redis allows it only once.
      */
-    private void narrow(Path socket) throws IOException {
+    private void restrictCommands(Path socket) throws IOException {
         Path file = directory.resolve(CONFIGURATION);
         if (Files.exists(file)
                 && Files.readString(file, StandardCharsets.ISO_8859_1).contains("\nuser default ")) {
             return;
         }
-        String failure = sendAll(socket, link -> link.send(ChildLimits.narrow()));
+        String failure = sendAll(socket, link -> link.send(ChildLimits.restrictCommands()));
         if (failure.isEmpty()) {
             Files.write(file, configuration(socket, true));
         } else {
@@ -237,7 +238,7 @@ final class ChildProcess {
 
     /** Sends a command to the Redis on a socket, and waits for the response. */
     private String ask(Path socket, Request question) throws IOException {
-        return await(answer(socket, question));
+        return await(query(socket, question));
     }
 
     private static String await(Future<String> response) throws IOException {
@@ -251,7 +252,7 @@ final class ChildProcess {
     }
 
     /** The response of the Redis on a socket; empty if there is none within a few seconds. */
-    private Future<String> answer(Path socket, Request question) {
+    private Future<String> query(Path socket, Request question) {
         RedisSettings quick = RedisSettings.of(RedisAddress.ofSocket(socket)).withTimeouts(ASK_MS, ASK_MS, ASK_MS);
         return RedisLink.once(vertx, quick, clock, link -> link.send(question))
                 .map(String::valueOf)
@@ -290,9 +291,9 @@ final class ChildProcess {
                 .start();
         if (!OperatingSystem.hasProc()) {
             // The next server must find a Redis that is still loading when this one is killed.
-            note(process.toHandle(), socket);
+            writeChildFile(process.toHandle(), socket);
         }
-        if (answers(process.toHandle(), socket)) {
+        if (awaitReady(process.toHandle(), socket)) {
             emptyLogs(socket);
             return new Running(process.toHandle(), socket, false);
         }
@@ -400,24 +401,24 @@ final class ChildProcess {
     /** The files that a Redis writes. */
     AppendOnlyFile appendOnlyFile(Running running) {
         return new AppendOnlyFile(directory, settings.maxmemory(), () -> {
-            Future<String> unused = answer(running.socket(), Request.cmd(Command.BGREWRITEAOF));
+            Future<String> unused = query(running.socket(), Request.cmd(Command.BGREWRITEAOF));
         });
     }
 
-    /** The operations that {@link Scrubbing} needs to remove deleted streams from Redis's files. */
-    Scrubbing.Redis scrubbed(Running running) {
-        return new Scrubbing.Redis() {
+    /** The operations that {@link AofScrubber} needs to remove deleted streams from Redis's files. */
+    AofScrubber.Redis scrubbed(Running running) {
+        return new AofScrubber.Redis() {
             private volatile long askedMs;
 
             @Override
             public Future<String> rewrite() {
                 askedMs = Clock.system().wallMs() - ASK_MS;
-                return answer(running.socket(), Request.cmd(Command.BGREWRITEAOF));
+                return query(running.socket(), Request.cmd(Command.BGREWRITEAOF));
             }
 
             @Override
             public Future<String> rewriteAsCommands() {
-                return answer(
+                return query(
                                 running.socket(),
                                 Request.cmd(Command.CONFIG)
                                         .arg("SET")
@@ -428,7 +429,7 @@ final class ChildProcess {
 
             @Override
             public Future<String> persistence() {
-                return answer(running.socket(), Request.cmd(Command.INFO).arg("persistence"));
+                return query(running.socket(), Request.cmd(Command.INFO).arg("persistence"));
             }
 
             @Override

@@ -24,7 +24,7 @@ public final class ChildRedis {
     private static final Logger LOG = LoggerFactory.getLogger(ChildRedis.class);
     private static final long BACK_OFF_MS_MIN = 100;
     private static final long BACK_OFF_MS_MAX = 5_000;
-    private static final long LOOK_MS = 300;
+    private static final long POLL_MS = 300;
     /** Uptime after which a child's death counts as a new failure, so that the back-off starts again at its minimum. */
     private static final long STEADY_MS = 10_000;
 
@@ -104,9 +104,9 @@ public final class ChildRedis {
         return process.appendOnlyFile(running);
     }
 
-    /** See {@link Scrubbing}. */
-    public Scrubbing newScrubbing(long withinMs) {
-        return new Scrubbing(process.scrubbed(running), withinMs, clock);
+    /** See {@link AofScrubber}. */
+    public AofScrubber newScrubbing(long withinMs) {
+        return new AofScrubber(process.scrubbed(running), withinMs, clock);
     }
 
     /** Process id of the child that runs now, or ran last. */
@@ -127,21 +127,21 @@ public final class ChildRedis {
     private void watch() {
         runningSinceNs = clock.monotonicNs();
         if (reused()) {
-            look();
+            pollProcess();
             return;
         }
         CompletableFuture<Void> unused = running.handle().onExit().thenRun(() -> context.runOnContext(none -> ended()));
     }
 
     /** Polls whether a child of an earlier server still runs. The operating system reports a process's exit only to its parent. */
-    private void look() {
-        vertx.timer(LOOK_MS)
+    private void pollProcess() {
+        vertx.timer(POLL_MS)
                 .compose(passed -> vertx.executeBlocking(() -> ChildProcess.hasEnded(running.handle()), false))
                 .onSuccess(hasEnded -> {
                     if (hasEnded) {
                         ended();
                     } else if (!stopping) {
-                        look();
+                        pollProcess();
                     }
                 });
     }

@@ -71,19 +71,21 @@ final class DefaultUser {
         if (!facts.aof() || address.user() == null || address.user().equals("default")) {
             return Future.succeededFuture(facts);
         }
-        return link.ask(Request.cmd(Command.ACL).arg("GETUSER").arg("default")).map(user -> {
-            List<String> denied =
-                    user == null ? List.of() : denied(rules(user), link.keys().prefix(), address.database());
-            if (denied.isEmpty()) {
-                return facts;
-            }
-            String warning = "at the start, Redis's default user lacked rights for Tidemark's keys ("
-                    + String.join(", ", denied)
-                    + "): a restart of Redis replays the append-only file as that user, and may drop acknowledged events;"
-                    + " configure 'user default off ~* &* +@all', or allow these commands to a default user that is on";
-            LOG.warn("{}", warning);
-            return facts.with(warning);
-        });
+        return link.sendIfAllowed(Request.cmd(Command.ACL).arg("GETUSER").arg("default"))
+                .map(user -> {
+                    List<String> denied = user == null
+                            ? List.of()
+                            : denied(rules(user), link.keys().prefix(), address.database());
+                    if (denied.isEmpty()) {
+                        return facts;
+                    }
+                    String warning = "at the start, Redis's default user lacked rights for Tidemark's keys ("
+                            + String.join(", ", denied)
+                            + "): a restart of Redis replays the append-only file as that user, and may drop acknowledged events;"
+                            + " configure 'user default off ~* &* +@all', or allow these commands to a default user that is on";
+                    LOG.warn("{}", warning);
+                    return facts.with(warning);
+                });
     }
 
     /** The names of the writes that none of the rules allow for all keys of a prefix. */

@@ -47,7 +47,7 @@ final class Lease {
      * @param beat calls {@link #beat} on any connection
      * @return the timer
      */
-    long keep(Vertx vertx, Supplier<Future<?>> beat) {
+    long startHeartbeats(Vertx vertx, Supplier<Future<?>> beat) {
         return vertx.setPeriodic(owner.leaseMs() / BEATS, timer -> {
             if (last.isComplete()) {
                 last = beat.get();
@@ -80,7 +80,7 @@ final class Lease {
     Future<Void> beat(Supplier<Future<Void>> write, Replicas.Commands redis, Supplier<Future<?>> afterCount) {
         long nowNs = clock.monotonicNs();
         return renew(write).onSuccess(written -> {
-            if (replicas.lag()) {
+            if (replicas.isLagging()) {
                 askTier(nowNs);
             }
             if ((replicas.areWanted() || replicas.haveWitness()) && counting.compareAndSet(false, true)) {

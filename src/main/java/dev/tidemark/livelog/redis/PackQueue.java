@@ -71,16 +71,16 @@ final class PackQueue {
     private static final byte[] SHA1 = Scripts.nameOf(SCRIPT);
 
     @SuppressWarnings("ArrayRecordComponent") // nobody compares appends
-    private record Append(byte[] key, NewEntries entries, Promise<Void> answer) {}
+    private record Append(byte[] key, NewEntries entries, Promise<Void> result) {}
 
     private final RedisLink link;
     private List<Append> waiting = new ArrayList<>();
     private long waitingBytes;
-    private int unanswered;
+    private int inFlight;
 
     PackQueue(RedisLink link) {
         this.link = link;
-        link.holdsBack(this::send, this::fail);
+        link.setPendingQueue(this::send, this::fail);
     }
 
     /** Number of appends that aren't sent yet. */
@@ -108,9 +108,9 @@ final class PackQueue {
         Promise<Void> answer = link.context().promise();
         waiting.add(new Append(key, entries, answer));
         waitingBytes += bytes;
-        if (unanswered == 0 || waitingBytes >= WAITING_BYTES_MAX) {
+        if (inFlight == 0 || waitingBytes >= WAITING_BYTES_MAX) {
             send();
-        } else if (waiting.size() == 1 && unanswered == 1 && bytes < SMALL_BYTES) {
+        } else if (waiting.size() == 1 && inFlight == 1 && bytes < SMALL_BYTES) {
             link.context().runOnContext(later -> send());
         }
         return answer.future();
@@ -125,7 +125,7 @@ final class PackQueue {
 
     /** Fails the waiting appends like those that were sent. So the keeper sends them again after those, and doesn't refuse them. */
     private void fail(Throwable unknown) {
-        takeWaiting().forEach(append -> append.answer.fail(unknown));
+        takeWaiting().forEach(append -> append.result.fail(unknown));
     }
 
     private void send() {
@@ -134,9 +134,9 @@ final class PackQueue {
         }
         long bytes = waitingBytes;
         List<Append> sent = takeWaiting();
-        unanswered++;
+        inFlight++;
         link.write(request(sent), bytes).onComplete(done -> {
-            unanswered--;
+            inFlight--;
             // Keeps Redis busy while the results are delivered. A closed link would fail the next appends before these
             // complete.
             if (link.isOpen()) {
@@ -144,7 +144,7 @@ final class PackQueue {
             }
             for (int i = 0; i < sent.size(); i++) {
                 Append append = sent.get(i);
-                append.answer.complete(null, done.failed() ? done.cause() : refusal(append, done.result(), i));
+                append.result.complete(null, done.failed() ? done.cause() : refusal(append, done.result(), i));
             }
             send();
         });

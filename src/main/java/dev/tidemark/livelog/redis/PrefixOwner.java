@@ -161,7 +161,7 @@ public final class PrefixOwner {
 
         Future<String> get();
 
-        /** See {@link dev.tidemark.livelog.StoredEnds#history}. */
+        /** See {@link dev.tidemark.livelog.StoredEnds#runIds}. */
         Future<String> run();
 
         /** Writes the key if its value has this beginning, and returns the resulting value. */
@@ -273,16 +273,18 @@ public final class PrefixOwner {
         links.removeIf(old -> !old.isOpen());
         passed.removeIf(old -> !old.isOpen());
         links.add(redis);
-        return redis.name().compose(named -> look(redis));
+        return redis.name().compose(named -> checkClaim(redis));
     }
 
-    private Future<Void> look(Commands redis) {
+    private Future<Void> checkClaim(Commands redis) {
         Future<String> run = runOf(redis);
         return redis.get().compose(found -> {
             links.stream()
                     .filter(old -> !old.address().equals(redis.address()))
                     .forEach(old -> old.end("the primary is at " + redis.address() + " now"));
-            return isChosen() ? run.compose(now -> judgeChosen(Owner.of(found), now, redis)) : judge(found, redis, 0);
+            return isChosen()
+                    ? run.compose(now -> checkChosen(Owner.of(found), now, redis))
+                    : checkSingleServer(found, redis, 0);
         });
     }
 
@@ -321,7 +323,7 @@ public final class PrefixOwner {
     }
 
     /** Decides whether a chosen owner may use a connection that has found this value on this run of Redis. */
-    private Future<Void> judgeChosen(Owner found, String run, Commands redis) {
+    private Future<Void> checkChosen(Owner found, String run, Commands redis) {
         boolean ours = found.token.equals(token);
         if (!ours && found.exists() && !isFenced()) {
             giveUpTo(found);
@@ -340,7 +342,8 @@ public final class PrefixOwner {
         boolean hasChanged = !ours || !run.isEmpty();
         return runs.ask(redis, hasChanged, () -> askWitness(run, hasChanged, found, redis))
                 .recover(refused -> markIfOlder(found, redis).transform(marked -> Future.failedFuture(refused)))
-                .compose(hasAsked -> hasAsked ? redis.get().compose(now -> settleIfOurs(now, redis)) : look(redis));
+                .compose(hasAsked ->
+                        hasAsked ? redis.get().compose(now -> settleIfOurs(now, redis)) : checkClaim(redis));
     }
 
     /**
@@ -399,7 +402,7 @@ public final class PrefixOwner {
 
     private Future<Void> settleIfOurs(String value, Commands redis) {
         Owner found = Owner.of(value);
-        return found.token.equals(token) && !isFenced() ? settle(found, redis) : look(redis);
+        return found.token.equals(token) && !isFenced() ? settle(found, redis) : checkClaim(redis);
     }
 
     /** The error after a take-over. It is retryable, because take-overs are normal in a cluster, and the next owner can serve the request. */
@@ -412,7 +415,7 @@ public final class PrefixOwner {
      *
      * @param watched number of checks that have found another process's heartbeat unchanged
      */
-    private Future<Void> judge(String value, Commands redis, int watched) {
+    private Future<Void> checkSingleServer(String value, Commands redis, int watched) {
         Owner found = Owner.of(value);
         boolean ours = found.token.equals(token);
         elsewhere = !ours && found.exists() && claim.get() > 0;
@@ -436,7 +439,7 @@ public final class PrefixOwner {
                             + "; only one of them can go on: stop one, and start the other again");
         }
         if (!found.exists() || found.beat.equals(STOPPED) || here || watched == WATCHES) {
-            return claim(found, redis).compose(now -> judge(now, redis, 0));
+            return claim(found, redis).compose(now -> checkSingleServer(now, redis, 0));
         }
         if (watched == 0) {
             LOG.info("the Redis prefix was last used from {}: looking whether that server still runs", found.where);
@@ -444,7 +447,7 @@ public final class PrefixOwner {
         return redis.pause(WATCH_MS)
                 .compose(passed -> redis.get().map(Owner::of))
                 .compose(now -> now.text.equals(found.text) || now.token.equals(token) || !now.exists()
-                        ? judge(now.text, redis, watched + 1)
+                        ? checkSingleServer(now.text, redis, watched + 1)
                         : refused(
                                 redis,
                                 "is in use by a server on a copy of this data directory: that one is " + now.where
@@ -497,14 +500,16 @@ public final class PrefixOwner {
 
     Future<Void> beat(Commands redis) {
         long number = beat.incrementAndGet();
-        return say(redis, Long.toString(number)).compose(now -> {
+        return writeBeat(redis, Long.toString(number)).compose(now -> {
             if (now.token.equals(token)) {
                 confirmedBeat.accumulateAndGet(number, Math::max);
                 runs.endWait();
                 return Future.succeededFuture();
             }
             if (!now.exists()) {
-                return isChosen() ? endAll("Redis has lost the claim of the shard") : judge(now.text, redis, 0);
+                return isChosen()
+                        ? endAll("Redis has lost the claim of the shard")
+                        : checkSingleServer(now.text, redis, 0);
             }
             elsewhere = true;
             if (isChosen()) {
@@ -537,10 +542,10 @@ public final class PrefixOwner {
     }
 
     Future<Void> release(Commands redis) {
-        return say(redis, STOPPED).mapEmpty();
+        return writeBeat(redis, STOPPED).mapEmpty();
     }
 
-    private Future<Owner> say(Commands redis, String now) {
+    private Future<Owner> writeBeat(Commands redis, String now) {
         return redis.replaceOurs(id + " " + token + "/", value(claim.get(), now))
                 .map(Owner::of);
     }
@@ -598,7 +603,7 @@ public final class PrefixOwner {
         @Override
         public Future<String> run() {
             // A replica has our claim too. A move there would leave the real primary for good.
-            return link.ask(Request.cmd(Command.INFO))
+            return link.sendIfAllowed(Request.cmd(Command.INFO))
                     .compose(info -> String.valueOf(info).contains("\nrole:slave")
                             ? Future.failedFuture(new LiveLogException(
                                     Kind.NOT_SENT,
@@ -659,7 +664,7 @@ public final class PrefixOwner {
 
         /** Sends a {@code CLIENT} command; the result is null if Redis forbids it. */
         private Future<@Nullable Response> client(Object... arguments) {
-            return link.ask(Request.cmd(Command.CLIENT, arguments));
+            return link.sendIfAllowed(Request.cmd(Command.CLIENT, arguments));
         }
 
         /** Ids of the connections of others. */

@@ -48,7 +48,7 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     }
 
     /** True if more than half of the servers name the primary that {@code address} leads to. Takes at most the connect timeout. */
-    Future<Boolean> mostName(RedisAddress address, Vertx vertx, RedisSettings settings) {
+    Future<Boolean> majorityNames(RedisAddress address, Vertx vertx, RedisSettings settings) {
         Promise<Boolean> most = Promise.promise();
         AtomicInteger votes = new AtomicInteger();
         List<Future<RedisAddress>> counted = askAll(vertx, settings)
@@ -81,9 +81,9 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
 
     private Future<Response> ask(Vertx vertx, RedisSettings settings) {
         RedisAddress server = settings.address();
-        Future<OwnConnection> opened = OwnConnection.open(
+        Future<DedicatedConnection> opened = DedicatedConnection.open(
                 ((VertxInternal) vertx).getOrCreateContext(), settings, settings.connectMs(), ProtocolVersion.RESP2);
-        return opened.map(OwnConnection::connection)
+        return opened.map(DedicatedConnection::connection)
                 .compose(connection -> isCluster()
                         ? ofSlot(connection, settings.keys().owner())
                         : connection.send(Request.cmd(Command.SENTINEL)
@@ -131,7 +131,7 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
 
     /** Checks that a new connection leads to a primary. A server that was cut off may still name the old one, a replica by now. */
     static Future<RedisLink> confirm(RedisLink link) {
-        return link.ask(Request.cmd(Command.ROLE)).compose(role -> {
+        return link.sendIfAllowed(Request.cmd(Command.ROLE)).compose(role -> {
             if (role == null || "master".equals(role.get(0).toString())) {
                 return Future.succeededFuture(link);
             }

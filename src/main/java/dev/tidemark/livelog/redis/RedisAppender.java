@@ -10,11 +10,11 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.NewEntries;
-import dev.tidemark.livelog.PageWalk;
+import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.livelog.StripeAppender.Displaced;
+import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.livelog.StripeAppender.Quarantined;
-import dev.tidemark.livelog.StripeAppender.Witness;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import io.vertx.core.Future;
@@ -142,8 +142,8 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     }
 
     @Override
-    public Future<Displaced> prove(StripeId stripe, Witness witness) {
-        Request request = Scripts.eval(Scripts.PROVE, names.live(stripe))
+    public Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness) {
+        Request request = Scripts.eval(Scripts.VERIFY_KEY, names.live(stripe))
                 .arg(LiveLogKeys.mark(stripe))
                 .arg(Digits.ofEntryId(witness.entry()))
                 .arg(witness.ordinal());
@@ -175,14 +175,15 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
 
     @Override
     public Future<Quarantined> quarantine(StripeId stripe, Position after, boolean everything, int count) {
-        PageWalk page = walk(stripe, after, Position.MAX, count, false);
+        PageCollector page = walk(stripe, after, Position.MAX, count, false);
         if (everything) {
             page.takeAllAsForeign();
         }
         return run(page).compose(seen -> {
             List<String> ids =
-                    page.foreign().stream().map(PageWalk.Entry::idText).toList();
-            Position highest = page.foreign().stream().map(PageWalk.Entry::id).reduce(Position.ZERO, Position::max);
+                    page.foreign().stream().map(PageCollector.Entry::idText).toList();
+            Position highest =
+                    page.foreign().stream().map(PageCollector.Entry::id).reduce(Position.ZERO, Position::max);
             Request move = Scripts.eval(Scripts.QUARANTINE, names.live(stripe), names.quarantine(stripe))
                     .arg(KEPT_MAX)
                     .arg(KEPT_BYTES);
@@ -199,7 +200,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
         String copy = names.restored(stripe);
         return link.send(Request.cmd(Command.UNLINK).arg(copy))
                 .compose(gone -> copyEntries(stripe, Position.ZERO, through))
-                .compose(copied -> link.send(Scripts.eval(Scripts.TAKE_PLACE, names.live(stripe), copy)
+                .compose(copied -> link.send(Scripts.eval(Scripts.REPLACE_WITH_COPY, names.live(stripe), copy)
                         .arg(Digits.ofEntryId(through))
                         .arg(Digits.ofEntryId(fence))
                         .arg(LiveLogKeys.mark(stripe))))

@@ -48,11 +48,11 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     @Override
-    public Future<Rows> beat(String node, @Nullable String line) {
+    public Future<Rows> heartbeat(String node, @Nullable String line) {
         String nodes = settings.keys().nodes();
         String shards = settings.keys().shards();
         return send(Scripts.eval(
-                                Scripts.CLUSTER_BEAT,
+                                Scripts.CLUSTER_HEARTBEAT,
                                 nodes,
                                 shards,
                                 settings.keys().removedNodes())
@@ -72,8 +72,8 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     @Override
-    public Future<Owner> give(int shard, long epoch, String node) {
-        Request request = Scripts.eval(Scripts.CLUSTER_GIVE, settings.keys().shards())
+    public Future<Owner> assignShard(int shard, long epoch, String node) {
+        Request request = Scripts.eval(Scripts.CLUSTER_ASSIGN, settings.keys().shards())
                 .arg(shard)
                 .arg(epoch)
                 .arg((epoch + 1) + " " + node);
@@ -93,7 +93,7 @@ public final class RedisClusterTable implements ClusterTable {
         return open.send(Request.cmd(Command.WAIT).arg(1).arg(REPLICA_MS))
                 .compose(replicas -> Objects.requireNonNull(replicas).toInteger() > 0
                         ? context.succeededFuture(true)
-                        : lookup.mostName(open.address(), vertx, settings))
+                        : lookup.majorityNames(open.address(), vertx, settings))
                 .andThen((present, failure) -> {
                     if (failure == null && !present) {
                         open.lost(Replicas.CUT_OFF);

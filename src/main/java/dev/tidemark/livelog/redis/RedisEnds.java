@@ -96,8 +96,8 @@ final class RedisEnds implements StoredEnds {
     }
 
     @Override
-    public Future<String> history() {
-        return redis.ask(Request.cmd(Command.INFO)).map(RedisEnds::historyIn);
+    public Future<String> runIds() {
+        return redis.sendIfAllowed(Request.cmd(Command.INFO)).map(RedisEnds::historyIn);
     }
 
     /** The run id alone would miss a primary that has been a replica in between. */

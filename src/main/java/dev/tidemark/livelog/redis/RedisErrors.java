@@ -51,7 +51,7 @@ final class RedisErrors {
     private RedisErrors() {}
 
     /** True if {@code cause} is an error response of Redis, and not a failure of the connection. */
-    static boolean isAnswer(Throwable cause) {
+    static boolean isResponse(Throwable cause) {
         return cause instanceof Response answer
                 && answer.type() == ResponseType.ERROR
                 && !isOfClient(code(text(cause)));
@@ -67,7 +67,7 @@ final class RedisErrors {
         if (cause instanceof LiveLogException typed) {
             return typed;
         }
-        if (!isAnswer(cause)) {
+        if (!isResponse(cause)) {
             return new LiveLogException(Kind.UNKNOWN, "the connection to Redis broke: " + text(cause), cause);
         }
         return new LiveLogException(kind(text(cause)), "Redis: " + shown(text(cause)), null);
@@ -78,7 +78,7 @@ final class RedisErrors {
         if (cause instanceof LiveLogException typed) {
             return typed;
         }
-        Kind kind = isAnswer(cause) ? kind(text(cause)) : Kind.NOT_SENT;
+        Kind kind = isResponse(cause) ? kind(text(cause)) : Kind.NOT_SENT;
         return new LiveLogException(
                 kind == Kind.UNKNOWN ? Kind.NOT_SENT : kind,
                 "can't connect to Redis at " + address + ": "
@@ -142,12 +142,12 @@ final class RedisErrors {
     }
 
     static boolean isNoScript(Throwable cause) {
-        return isAnswer(cause) && code(unwrapped(text(cause))).equals("NOSCRIPT");
+        return isResponse(cause) && code(unwrapped(text(cause))).equals("NOSCRIPT");
     }
 
     /** True if another connection may fare better: our keys are elsewhere now, or Redis asks for other credentials. */
     static boolean asksForNewConnection(Throwable cause) {
-        return isAnswer(cause) && ENDING.contains(code(unwrapped(text(cause))));
+        return isResponse(cause) && ENDING.contains(code(unwrapped(text(cause))));
     }
 
     private static String unwrapped(String error) {

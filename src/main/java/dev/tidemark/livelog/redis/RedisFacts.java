@@ -58,8 +58,9 @@ public record RedisFacts(
 
     /** Asks a Redis for its facts. */
     static Future<RedisFacts> ask(RedisLink link) {
-        Future<String> info = link.ask(Request.cmd(Command.INFO)).map(RedisFacts::text);
-        Future<String> fsync = link.ask(Request.cmd(Command.CONFIG).arg("GET").arg("appendfsync"))
+        Future<String> info = link.sendIfAllowed(Request.cmd(Command.INFO)).map(RedisFacts::text);
+        Future<String> fsync = link.sendIfAllowed(
+                        Request.cmd(Command.CONFIG).arg("GET").arg("appendfsync"))
                 .map(RedisFacts::text);
         return info.compose(sections -> fsync.map(value -> of(sections, value)))
                 .compose(facts ->
@@ -68,20 +69,22 @@ public record RedisFacts(
 
     /** Adds warnings about settings of a Redis Cluster that make its failures longer or larger. */
     private Future<RedisFacts> withCluster(RedisLink link) {
-        return link.ask(Request.cmd(Command.CONFIG).arg("GET").arg("cluster-*")).map(answer -> {
-            RedisFacts facts = this;
-            long timeoutMs = number(value(answer, "cluster-node-timeout"));
-            if (timeoutMs > NODE_TIMEOUT_MS_MAX) {
-                facts = facts.with("cluster-node-timeout is " + timeoutMs
-                        + ": when a primary dies, appends get 503 for longer than that; better is "
-                        + NODE_TIMEOUT_MS_MAX + " (ms) or less");
-            }
-            if ("yes".equals(value(answer, "cluster-require-full-coverage"))) {
-                facts = facts.with("cluster-require-full-coverage is yes: if any part of the Redis Cluster is away,"
-                        + " all of it refuses appends; better is no");
-            }
-            return facts;
-        });
+        return link.sendIfAllowed(Request.cmd(Command.CONFIG).arg("GET").arg("cluster-*"))
+                .map(answer -> {
+                    RedisFacts facts = this;
+                    long timeoutMs = number(value(answer, "cluster-node-timeout"));
+                    if (timeoutMs > NODE_TIMEOUT_MS_MAX) {
+                        facts = facts.with("cluster-node-timeout is " + timeoutMs
+                                + ": when a primary dies, appends get 503 for longer than that; better is "
+                                + NODE_TIMEOUT_MS_MAX + " (ms) or less");
+                    }
+                    if ("yes".equals(value(answer, "cluster-require-full-coverage"))) {
+                        facts = facts.with(
+                                "cluster-require-full-coverage is yes: if any part of the Redis Cluster is away,"
+                                        + " all of it refuses appends; better is no");
+                    }
+                    return facts;
+                });
     }
 
     private static String value(@Nullable Response configuration, String name) {
@@ -91,7 +94,7 @@ public record RedisFacts(
 
     /** Asks a Redis how full it is. The other facts stay unknown. */
     static Future<RedisFacts> askMemory(RedisLink link) {
-        return link.ask(Request.cmd(Command.INFO).arg("memory")).map(section -> of(text(section), ""));
+        return link.sendIfAllowed(Request.cmd(Command.INFO).arg("memory")).map(section -> of(text(section), ""));
     }
 
     /** A response as text, or the value in a pair of name and value. Empty if Redis has forbidden the command. */

@@ -65,7 +65,7 @@ public final class RedisLink {
     /** The replicas that must have a write before it completes; null if none must. */
     private @Nullable Replicas replicas;
 
-    private boolean asksReplicas;
+    private boolean isAwaitingReplicas;
     private Runnable beforeEach = () -> {};
     private Consumer<Throwable> afterAll = unknown -> {};
     /** Records the duration of each command. */
@@ -73,7 +73,7 @@ public final class RedisLink {
 
     private RedisLink(
             ContextInternal context,
-            OwnConnection own,
+            DedicatedConnection own,
             RedisSettings settings,
             long timeoutMs,
             Clock clock,
@@ -116,7 +116,7 @@ public final class RedisLink {
         }
         ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
         Function<RedisSettings, Future<RedisLink>> open =
-                there -> OwnConnection.open(context, there, timeoutMs, protocol)
+                there -> DedicatedConnection.open(context, there, timeoutMs, protocol)
                         .map(own -> new RedisLink(context, own, there, timeoutMs, clock, onClosed))
                         .map(link -> link.listen(pushes));
         PrimaryLookup lookup = settings.address().lookup();
@@ -154,7 +154,7 @@ public final class RedisLink {
      * client is off by one response, and the last response arrives at this handler. So responses are matched by their order, and not by the command that the
      * client names.
      */
-    private void hear(Handler<Response> pushes) {
+    private void routePushes(Handler<Response> pushes) {
         matchesByOrder = true;
         connection.handler(message -> {
             if (message != null && message.type() == ResponseType.PUSH) {
@@ -163,16 +163,16 @@ public final class RedisLink {
                 Future<Response> answer = message instanceof Throwable error
                         ? Future.failedFuture(error)
                         : Future.succeededFuture(message);
-                answered(asked(queue.element()), answer);
+                onResponse(commandFor(queue.element()), answer);
             }
         });
     }
 
     /** The command that a response belongs to. */
-    private SentCommand asked(SentCommand named) {
+    private SentCommand commandFor(SentCommand named) {
         if (matchesByOrder) {
             for (SentCommand sent : queue) {
-                if (sent.answer == null) {
+                if (sent.response == null) {
                     return sent;
                 }
             }
@@ -181,12 +181,12 @@ public final class RedisLink {
     }
 
     private RedisLink listen(@Nullable Handler<Response> pushes) {
-        boolean unused = JoinedWrites.on(connection);
+        boolean unused = WriteCoalescing.on(connection);
         connection.endHandler(none -> lost("Redis closed it"));
         connection.exceptionHandler(cause -> lost(String.valueOf(cause.getMessage())));
         pings = context.setPeriodic(settings.silenceMsMax(timeoutMs) / 3, id -> ping());
         if (pushes != null) {
-            hear(pushes);
+            routePushes(pushes);
         }
         return this;
     }
@@ -214,7 +214,7 @@ public final class RedisLink {
      * @param send sends them; called before any other command
      * @param fail fails them; called when the connection is gone, after all others have failed
      */
-    void holdsBack(Runnable send, Consumer<Throwable> fail) {
+    void setPendingQueue(Runnable send, Consumer<Throwable> fail) {
         beforeEach = send;
         afterAll = fail;
     }
@@ -259,7 +259,7 @@ public final class RedisLink {
     }
 
     /** Sends a small command that Redis may forbid. The result is null in that case. */
-    public Future<@Nullable Response> ask(Request request) {
+    public Future<@Nullable Response> sendIfAllowed(Request request) {
         return send(request)
                 .recover(failure -> failure instanceof LiveLogException told && told.kind() == Kind.REFUSED
                         ? Future.succeededFuture()
@@ -309,7 +309,7 @@ public final class RedisLink {
         queue.add(sent);
         bytesInFlight += bytes;
         if (replicated) {
-            askReplicas();
+            awaitReplicas();
         }
         transmit(sent);
         watch(timeoutMs);
@@ -326,10 +326,10 @@ public final class RedisLink {
      */
     private void transmit(SentCommand sent) {
         try {
-            connection.send(sent.request).onComplete(done -> answered(asked(sent), done));
+            connection.send(sent.request).onComplete(done -> onResponse(commandFor(sent), done));
         } catch (OutOfMemoryError noRoom) {
             HeapRoom.throwUnlessLarge(noRoom, sent.bytes);
-            sent.answer = notSent("the heap has no room now for a command of " + sent.bytes + " bytes");
+            sent.response = notSent("the heap has no room now for a command of " + sent.bytes + " bytes");
             context.runOnContext(later -> deliver());
         }
     }
@@ -338,21 +338,21 @@ public final class RedisLink {
      * Sends one {@code WAIT} after the writes of this iteration of the event loop, unless one is in flight. Redis executes nothing else on this connection
      * meanwhile, so the next {@code WAIT} covers all writes that arrive until then.
      */
-    private void askReplicas() {
+    private void awaitReplicas() {
         Replicas asked = replicas;
-        if (!asksReplicas && asked != null) {
-            asksReplicas = true;
+        if (!isAwaitingReplicas && asked != null) {
+            isAwaitingReplicas = true;
             context.runOnContext(
-                    none -> connection.send(asked.question(timeoutMs)).onComplete(done -> replicated(asked, done)));
+                    none -> connection.send(asked.waitCommand(timeoutMs)).onComplete(done -> replicated(asked, done)));
         }
     }
 
     private void replicated(Replicas asked, AsyncResult<Response> done) {
-        asksReplicas = false;
+        isAwaitingReplicas = false;
         if (!open) {
             return;
         }
-        if (done.failed() && !RedisErrors.isAnswer(done.cause())) {
+        if (done.failed() && !RedisErrors.isResponse(done.cause())) {
             lost(String.valueOf(done.cause().getMessage()));
             return;
         }
@@ -361,30 +361,30 @@ public final class RedisLink {
         waitingSinceNs = clock.monotonicNs();
         for (SentCommand sent : queue) {
             // Redis responds in order, so a write without a response was sent after the WAIT.
-            if (sent.answer != null && sent.outcome() == null && (enough || asked.areMissing())) {
+            if (sent.response != null && sent.outcome() == null && (enough || asked.areMissing())) {
                 sent.unreplicated = false;
                 if (!enough && asked.refuseAppends()) {
-                    sent.answer = Future.failedFuture(asked.refusal(Kind.UNKNOWN));
+                    sent.response = Future.failedFuture(asked.refusal(Kind.UNKNOWN));
                 }
             }
         }
         if (queue.stream().anyMatch(sent -> sent.unreplicated && sent.outcome() == null)) {
-            askReplicas();
+            awaitReplicas();
         }
         deliver();
     }
 
-    private void answered(SentCommand sent, AsyncResult<Response> done) {
+    private void onResponse(SentCommand sent, AsyncResult<Response> done) {
         Throwable cause = done.cause();
-        if (sent.answer != null) {
+        if (sent.response != null) {
             return;
         }
-        if (cause != null && !RedisErrors.isAnswer(cause)) {
+        if (cause != null && !RedisErrors.isResponse(cause)) {
             lost(String.valueOf(cause.getMessage()));
         } else if (cause != null && !sent.resent && RedisErrors.isNoScript(cause)) {
             resend(sent);
         } else {
-            sent.answer = done;
+            sent.response = done;
             retiring |= cause != null && RedisErrors.asksForNewConnection(cause);
             deliver();
         }
@@ -395,7 +395,7 @@ public final class RedisLink {
         sent.resent = true;
         for (Request load : List.of(Scripts.load(Scripts.APPEND), Scripts.load(PackQueue.SCRIPT))) {
             connection.send(load).onComplete(done -> {
-                if (done.failed() && !RedisErrors.isAnswer(done.cause())) {
+                if (done.failed() && !RedisErrors.isResponse(done.cause())) {
                     lost(String.valueOf(done.cause().getMessage()));
                 }
             });
@@ -431,12 +431,12 @@ public final class RedisLink {
     private void watch(long afterMs) {
         if (!watched) {
             watched = true;
-            context.setTimer(Math.max(1, afterMs), id -> look());
+            context.setTimer(Math.max(1, afterMs), id -> checkTimeout());
         }
     }
 
     /** Closes the connection if Redis has been silent for too long. Runs only while a command awaits its response. */
-    private void look() {
+    private void checkTimeout() {
         watched = false;
         SentCommand head = queue.peek();
         if (!open || head == null) {

@@ -109,7 +109,7 @@ public final class RedisLiveLog implements LiveLog {
         RedisLink ready = ahead.getAndSet(null);
         Function<RedisLink, Future<RedisFacts>> claim = link -> claim(link, takePrefix);
         return (ready == null ? RedisLink.once(vertx, settings, clock, claim) : ready.once(claim))
-                .onSuccess(claimed -> beat = lease.keep(vertx, this::beat));
+                .onSuccess(claimed -> beat = lease.startHeartbeats(vertx, this::beat));
     }
 
     private Future<RedisFacts> claim(RedisLink link, boolean takePrefix) {
@@ -204,7 +204,7 @@ public final class RedisLiveLog implements LiveLog {
     private Future<Boolean> vote(RedisLink link) {
         return replicas.isVoteDue()
                 ? Objects.requireNonNull(settings.address().lookup())
-                        .mostName(link.address(), vertx, settings)
+                        .majorityNames(link.address(), vertx, settings)
                         .onSuccess(elected -> {
                             replicas.voted(elected);
                             if (!elected) {
@@ -334,10 +334,10 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
-    public Future<Void> rest(StreamId stream, Position watermark) {
+    public Future<Void> removeIdleKeys(StreamId stream, Position watermark) {
         List<Request> requests = unregister(stream);
-        requests.add(
-                Scripts.eval(Scripts.REST, keys.live(new StripeId(stream, 0))).arg(watermark.entryId()));
+        requests.add(Scripts.eval(Scripts.REMOVE_IDLE, keys.live(new StripeId(stream, 0)))
+                .arg(watermark.entryId()));
         return sendAll(requests);
     }
 
@@ -473,7 +473,7 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     @Override
-    public Future<Void> bury(StreamId stream, String tombstone) {
+    public Future<Void> storeTombstone(StreamId stream, String tombstone) {
         return setField(keys.deleted(), stream.generation().toString(), tombstone);
     }
 
@@ -509,8 +509,8 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     /** Sends a command; the result is null if Redis forbids it. */
-    Future<@Nullable Response> ask(Request request) {
-        return use(redis -> redis.link.ask(request));
+    Future<@Nullable Response> sendIfAllowed(Request request) {
+        return use(redis -> redis.link.sendIfAllowed(request));
     }
 
     Future<@Nullable Response> send(Request request) {

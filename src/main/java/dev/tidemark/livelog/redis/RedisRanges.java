@@ -8,7 +8,7 @@ import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
-import dev.tidemark.livelog.PageWalk;
+import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.livelog.entry.EntryDecoder;
@@ -25,7 +25,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads ranges and the state of stripes over one link. After each part of a page ({@link PageWalk}), the key's mark is checked, so that entries of another
+ * Reads ranges and the state of stripes over one link. After each part of a page ({@link PageCollector}), the key's mark is checked, so that entries of another
  * stripe are never returned.
  */
 class RedisRanges implements LiveLogReader {
@@ -55,20 +55,20 @@ class RedisRanges implements LiveLogReader {
         return run(walk(stripe, before, from, count, true));
     }
 
-    final PageWalk walk(StripeId stripe, Position start, Position bound, int count, boolean reverse) {
-        PageWalk.Entries entries = (from, to, asked, down) -> fetch(stripe, from, to, asked, down);
-        int firstPart = count <= PageWalk.SHORT ? count : PageWalk.GROWTH;
-        return new PageWalk(entries, start, bound, count, reverse, sawPacks ? 1 : firstPart);
+    final PageCollector walk(StripeId stripe, Position start, Position bound, int count, boolean reverse) {
+        PageCollector.Entries entries = (from, to, asked, down) -> fetch(stripe, from, to, asked, down);
+        int firstPart = count <= PageCollector.SHORT ? count : PageCollector.GROWTH;
+        return new PageCollector(entries, start, bound, count, reverse, sawPacks ? 1 : firstPart);
     }
 
     /** Runs a walk; the page comes on the link's event loop. */
-    final Future<LiveLogPage> run(PageWalk walk) {
+    final Future<LiveLogPage> run(PageCollector walk) {
         Promise<LiveLogPage> page = link.context().promise();
         walk.run().onComplete(page);
         return page.future();
     }
 
-    private Future<List<PageWalk.Entry>> fetch(
+    private Future<List<PageCollector.Entry>> fetch(
             StripeId stripe, Position start, Position end, int count, boolean reverse) {
         byte[] key = key(stripe);
         Request request = Request.cmd(reverse ? Command.XREVRANGE : Command.XRANGE)
@@ -100,7 +100,7 @@ class RedisRanges implements LiveLogReader {
         return false;
     }
 
-    private List<PageWalk.Entry> decoded(@Nullable Response entries) {
+    private List<PageCollector.Entry> decoded(@Nullable Response entries) {
         if (entries == null || entries.type() != ResponseType.MULTI || !entries.isArray()) {
             throw new LiveLogException(LiveLogException.Kind.REFUSED, "Redis answered a range with " + entries);
         }
@@ -108,8 +108,8 @@ class RedisRanges implements LiveLogReader {
         EntryDecoder decoder = new EntryDecoder();
         return new AbstractList<>() {
             @Override
-            public PageWalk.Entry get(int index) {
-                PageWalk.Entry entry = decoder.entry(found.get(index));
+            public PageCollector.Entry get(int index) {
+                PageCollector.Entry entry = decoder.entry(found.get(index));
                 sawPacks |= entry.events().size() > 1;
                 return entry;
             }
@@ -134,7 +134,8 @@ class RedisRanges implements LiveLogReader {
         byte[] key = key(stripe);
         Future<@Nullable Response> info =
                 link.send(Request.cmd(Command.XINFO).arg("STREAM").arg(key));
-        Future<Long> memory = link.ask(Request.cmd(Command.MEMORY).arg("USAGE").arg(key))
+        Future<Long> memory = link.sendIfAllowed(
+                        Request.cmd(Command.MEMORY).arg("USAGE").arg(key))
                 .map(usage -> usage == null ? 0L : usage.toLong());
         return info.compose(stream -> memory.map(bytes -> state(stream, bytes)))
                 .recover(error -> kind(error) == LiveLogException.Kind.KEY_MISSING

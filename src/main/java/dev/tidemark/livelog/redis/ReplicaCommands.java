@@ -14,13 +14,13 @@ record ReplicaCommands(RedisLink link, long silenceMsMax) implements Replicas.Co
     @Override
     public Future<Integer> connected() {
         // A primary responds with its role, its offset and its replicas.
-        return link.ask(Request.cmd(Command.ROLE))
+        return link.sendIfAllowed(Request.cmd(Command.ROLE))
                 .map(role -> role != null && role.size() == 3 ? role.get(2).size() : -1);
     }
 
     @Override
     public Future<Integer> waitFor(int replicas) {
-        return link.send(Replicas.question(replicas, silenceMsMax))
+        return link.send(Replicas.waitCommand(replicas, silenceMsMax))
                 .map(count -> Objects.requireNonNull(count).toInteger());
     }
 }

@@ -24,7 +24,7 @@ public final class Replicas {
     /** Time that replicas still get to follow a new primary. Clients have already waited for the failover then. */
     private static final long FOLLOW_MS = 1_000;
     /** Time that distant replicas get before Redis reports how many there are. */
-    private static final long ANSWER_MS = 500;
+    private static final long WAIT_MS = 500;
 
     /** Time after which a replica that has disconnected is taken for removed, if {@code redis.replicas} doesn't need it. */
     private static final long REMOVED_MS = 600_000;
@@ -67,7 +67,7 @@ public final class Replicas {
     private volatile @Nullable Witness witness;
 
     /** True if a replica lacked a write at the last count. Any replica may be promoted, also one that appends don't wait for. */
-    private volatile boolean lag;
+    private volatile boolean isLagging;
 
     // Written under this object's lock.
     /** Most replicas that were connected to this run of Redis at once. Known only with a witness. */
@@ -94,12 +94,12 @@ public final class Replicas {
      *
      * @param silenceMsMax time without a response after which the connection is closed
      */
-    Request question(long silenceMsMax) {
-        return question(asked(), silenceMsMax);
+    Request waitCommand(long silenceMsMax) {
+        return waitCommand(asked(), silenceMsMax);
     }
 
-    static Request question(int replicas, long silenceMsMax) {
-        return Request.cmd(Command.WAIT).arg(replicas).arg(Math.min(ANSWER_MS, silenceMsMax / 2));
+    static Request waitCommand(int replicas, long silenceMsMax) {
+        return Request.cmd(Command.WAIT).arg(replicas).arg(Math.min(WAIT_MS, silenceMsMax / 2));
     }
 
     /** From now on, all replicas count, and appends go on without them only if the witness allows that. */
@@ -112,8 +112,8 @@ public final class Replicas {
     }
 
     /** True if a replica lacked a write at the last count. */
-    public boolean lag() {
-        return lag;
+    public boolean isLagging() {
+        return isLagging;
     }
 
     /** The most replicas that this run of Redis is known to have had at once. */
@@ -136,7 +136,7 @@ public final class Replicas {
             int expected = expected(connected);
             int present = toWaitFor(connected < 0 ? expected : connected);
             return (present == 0 ? Future.succeededFuture(0) : redis.waitFor(present)).map(count -> {
-                lag = count < expected;
+                isLagging = count < expected;
                 if (counted(count)) {
                     report();
                 }
@@ -148,7 +148,7 @@ public final class Replicas {
     /** A wait holds up its connection, so a stalled replica that appends don't need is waited for only now and then. */
     private synchronized int toWaitFor(int connected) {
         long nowNs = clock.monotonicNs();
-        if (lag && nowNs - allAskedNs < TimeUnit.MILLISECONDS.toNanos(MISSING_MS)) {
+        if (isLagging && nowNs - allAskedNs < TimeUnit.MILLISECONDS.toNanos(MISSING_MS)) {
             return Math.min(connected, wanted);
         }
         allAskedNs = nowNs;
@@ -169,7 +169,7 @@ public final class Replicas {
         return asked == null || asked.allowsAppends();
     }
 
-    /** Number of replicas that {@link #question} waits for. The claim of a shard waits for one, even if events don't. */
+    /** Number of replicas that {@link #waitCommand} waits for. The claim of a shard waits for one, even if events don't. */
     int asked() {
         return Math.max(1, wanted);
     }
@@ -188,7 +188,7 @@ public final class Replicas {
         elected = forOurPrimary;
     }
 
-    /** Records a response to {@link #question}; true if there are enough replicas. */
+    /** Records a response to {@link #waitCommand}; true if there are enough replicas. */
     @CanIgnoreReturnValue
     boolean counted(int replicas) {
         boolean enough = replicas >= wanted;
@@ -200,7 +200,7 @@ public final class Replicas {
         }
         counted = replicas;
         countedNs = clock.monotonicNs();
-        lag = replicas < Math.max(wanted, seen) && (lag || !enough);
+        isLagging = replicas < Math.max(wanted, seen) && (isLagging || !enough);
         if (!enough) {
             report();
         }
@@ -226,7 +226,7 @@ public final class Replicas {
 
     /** True if a replica had everything at the last count. Then the loss of one Redis loses nothing. */
     public boolean haveAll() {
-        return wanted > 0 && counted >= wanted && !lag;
+        return wanted > 0 && counted >= wanted && !isLagging;
     }
 
     /** True if Redis has had too few replicas for some seconds. */

@@ -36,7 +36,7 @@ final class RunCheck {
     private volatile boolean waits;
 
     // Guarded by this.
-    private Future<Void> question = Future.succeededFuture();
+    private Future<Void> pendingCheck = Future.succeededFuture();
     private @Nullable Commands asker;
     private boolean isLogged;
 
@@ -78,9 +78,9 @@ final class RunCheck {
             asks = asker == null;
             if (asks) {
                 asker = redis;
-                question = ours.future();
+                pendingCheck = ours.future();
             }
-            present = question;
+            present = pendingCheck;
             waits |= hasChanged;
         }
         if (asks) {
@@ -123,6 +123,6 @@ final class RunCheck {
 
     /** Completes once a connection that was refused may be closed. The one that asks may still have to write a lost claim. */
     synchronized Future<?> released(Commands redis) {
-        return redis.equals(asker) ? question : Future.succeededFuture();
+        return redis.equals(asker) ? pendingCheck : Future.succeededFuture();
     }
 }

@@ -115,7 +115,7 @@ public final class Scripts {
             """;
 
     /** Removes a key unless it has entries above ARGV[1]. So this does no harm if it arrives late. */
-    static final String REST = """
+    static final String REMOVE_IDLE = """
             if redis.call('TYPE', KEYS[1]).ok ~= 'stream' then return 0 end
             if #redis.call('XRANGE', KEYS[1], '(' .. ARGV[1], '+', 'COUNT', 1) > 0 then return 0 end
             return redis.call('UNLINK', KEYS[1])
@@ -126,7 +126,7 @@ public final class Scripts {
      * stream without any mark gets this one in three cases: the stream is empty, has the entry ARGV[2] with the ordinal ARGV[3], or ARGV[3] is negative. The
      * trim removes nothing, but after a trim a full Redis allows the other writes.
      */
-    static final String PROVE = OWNER + """
+    static final String VERIFY_KEY = OWNER + """
             local kind = redis.call('TYPE', KEYS[1]).ok
             if kind == 'none' then return false end
             if kind ~= 'stream' then
@@ -233,7 +233,7 @@ public final class Scripts {
      * Replaces a stream by its copy, or by an empty stream, at the position ARGV[2] and with the mark ARGV[3]. Fails if the stream has
      * anything above ARGV[1].
      */
-    static final String TAKE_PLACE = """
+    static final String REPLACE_WITH_COPY = """
             local newest = redis.call('XREVRANGE', KEYS[1], '+', '(' .. ARGV[1], 'COUNT', 1)
             if newest[1] then
               return redis.error_reply('TRYAGAIN others write to ' .. KEYS[1])
@@ -299,7 +299,7 @@ public final class Scripts {
      * then shards and their rows, the time, and the ids of the last removed nodes, each with a line feed. The deletion comes first for a full Redis, see
      * {@link #CLAIM}.
      */
-    static final String CLUSTER_BEAT = """
+    static final String CLUSTER_HEARTBEAT = """
             local had = redis.call('HDEL', KEYS[1], ARGV[1])
             local removed = redis.call('GET', KEYS[3]) or ''
             if ARGV[2] ~= '' then
@@ -312,7 +312,7 @@ public final class Scripts {
             """;
 
     /** Writes the row ARGV[3] of the shard ARGV[1] of a cluster, unless its epoch is above ARGV[2]. Returns the resulting row. */
-    static final String CLUSTER_GIVE = """
+    static final String CLUSTER_ASSIGN = """
             local row = redis.call('HGET', KEYS[1], ARGV[1])
             if row and tonumber(string.match(row, '^%d+') or 0) > tonumber(ARGV[2]) then return row end
             redis.call('HDEL', KEYS[1], ARGV[1])

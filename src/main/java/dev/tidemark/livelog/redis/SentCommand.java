@@ -17,7 +17,7 @@ final class SentCommand {
     boolean unreplicated;
     /** Redis's response; null until it arrives. */
     @Nullable
-    AsyncResult<Response> answer;
+    AsyncResult<Response> response;
 
     SentCommand(Request request, long bytes, long sentNs, Promise<@Nullable Response> promise) {
         this.request = request;
@@ -29,7 +29,7 @@ final class SentCommand {
     /** The response, if the caller may get it now; otherwise null. */
     @Nullable
     AsyncResult<Response> outcome() {
-        AsyncResult<Response> said = answer;
+        AsyncResult<Response> said = response;
         return said != null && (said.failed() || !unreplicated) ? said : null;
     }
 

@@ -24,7 +24,7 @@ final class RedisSource implements SourceLink {
     private static final String FOUND_AT_ONCE = "1000";
 
     private final Connection read;
-    private final Connection told;
+    private final Connection broadcast;
     private final List<String> prefixes;
 
     /**
@@ -40,17 +40,17 @@ final class RedisSource implements SourceLink {
 
     /**
      * @param read is notified of changes to the keys that are read over it
-     * @param told is notified of changes to all keys that begin with one of {@code prefixes}
+     * @param broadcast is notified of changes to all keys that begin with one of {@code prefixes}
      */
-    RedisSource(Connection read, Connection told, List<String> prefixes) {
+    RedisSource(Connection read, Connection broadcast, List<String> prefixes) {
         this.read = read;
-        this.told = told;
+        this.broadcast = broadcast;
         this.prefixes = List.copyOf(prefixes);
     }
 
     /** The connection over which a key is read, so that Redis reports each change only once. */
     private RedisLink link(String key) {
-        return (prefixes.stream().anyMatch(key::startsWith) ? told : read).link;
+        return (prefixes.stream().anyMatch(key::startsWith) ? broadcast : read).link;
     }
 
     @Override
@@ -60,7 +60,7 @@ final class RedisSource implements SourceLink {
 
     @Override
     public String untracked() {
-        return read.untracked.isEmpty() ? told.untracked : read.untracked;
+        return read.untracked.isEmpty() ? broadcast.untracked : read.untracked;
     }
 
     private <T> Future<T> explained(Throwable error, String keys, Use use) {
@@ -80,12 +80,12 @@ final class RedisSource implements SourceLink {
     public Future<SourceKey.Page> entries(String key, Position from, int count) {
         return link(key)
                 .send(range(key, from, count))
-                .map(answer -> SourceAnswers.page(answer, count))
+                .map(answer -> SourceResponses.page(answer, count))
                 .recover(error -> explained(error, key, Use.READ));
     }
 
     @Override
-    public Future<@Nullable SourceKey> look(String key, @Nullable Position anchor, int count) {
+    public Future<@Nullable SourceKey> readFull(String key, @Nullable Position anchor, int count) {
         Position from = anchor == null ? Position.ZERO : anchor;
         Request older = Request.cmd(Command.XREVRANGE)
                 .arg(key)
@@ -101,7 +101,7 @@ final class RedisSource implements SourceLink {
     }
 
     @Override
-    public Future<@Nullable SourceKey> glance(String key, Position anchor, int count) {
+    public Future<@Nullable SourceKey> readBrief(String key, Position anchor, int count) {
         return ask(key, anchor, count, List.of());
     }
 
@@ -117,7 +117,7 @@ final class RedisSource implements SourceLink {
                 questions.stream().map(link::send).toList();
         return link.send(Request.cmd(Command.EXEC))
                 .recover(error -> Future.failedFuture(firstError(begun, queued, error)))
-                .<@Nullable SourceKey>map(answers -> SourceAnswers.key(checked(answers), count))
+                .<@Nullable SourceKey>map(answers -> SourceResponses.key(checked(answers), count))
                 .recover(error ->
                         is(error, Kind.KEY_MISSING) ? Future.succeededFuture() : explained(error, key, Use.READ));
     }
@@ -131,7 +131,7 @@ final class RedisSource implements SourceLink {
                         .arg("FULL")
                         .arg("COUNT")
                         .arg(1))
-                .map(SourceAnswers::allGroups)
+                .map(SourceResponses::allGroups)
                 .recover(error -> explained(error, key, Use.READ));
     }
 
@@ -145,7 +145,7 @@ final class RedisSource implements SourceLink {
     }
 
     private static Response checked(@Nullable Response answers) {
-        Response all = SourceAnswers.list(answers);
+        Response all = SourceResponses.list(answers);
         for (int i = 0; i < all.size(); i++) {
             if (all.get(i) instanceof Throwable error) {
                 throw RedisLink.asException(error);
@@ -177,7 +177,7 @@ final class RedisSource implements SourceLink {
     }
 
     @Override
-    public Future<Found> scan(String pattern, String cursor) {
+    public Future<ScanPage> scan(String pattern, String cursor) {
         return read.link
                 .send(Request.cmd(Command.SCAN)
                         .arg(cursor)
@@ -189,12 +189,12 @@ final class RedisSource implements SourceLink {
                         .arg("stream"))
                 .map(answer -> {
                     Response keys =
-                            SourceAnswers.list(SourceAnswers.list(answer).get(1));
-                    return new Found(
+                            SourceResponses.list(SourceResponses.list(answer).get(1));
+                    return new ScanPage(
                             IntStream.range(0, keys.size())
                                     .mapToObj(i -> keys.get(i).toString())
                                     .toList(),
-                            String.valueOf(SourceAnswers.list(answer).get(0)));
+                            String.valueOf(SourceResponses.list(answer).get(0)));
                 })
                 .recover(error -> explained(error, pattern, Use.FIND));
     }
@@ -210,6 +210,6 @@ final class RedisSource implements SourceLink {
     @Override
     public void close() {
         read.link.close();
-        told.link.close();
+        broadcast.link.close();
     }
 }

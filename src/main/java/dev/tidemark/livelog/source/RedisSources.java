@@ -59,7 +59,7 @@ public final class RedisSources implements SourceLink.Connector {
         String user = settings.address().user() == null
                 ? "default"
                 : settings.address().user();
-        return RedisLink.connect(vertx, settings, SILENCE_MS, clock, () -> both.broke(settings.address()), both::tell)
+        return RedisLink.connect(vertx, settings, SILENCE_MS, clock, () -> both.broke(settings.address()), both::onPush)
                 .recover(error -> Future.failedFuture(new AccessRights(user, "").explained(error, "KEY", Use.READ)))
                 .onSuccess(both.links::add)
                 .compose(link -> greet(link).compose(hello -> {
@@ -93,7 +93,7 @@ public final class RedisSources implements SourceLink.Connector {
         }
 
         /** Handles an {@code invalidate} push message. Null instead of its keys stands for all keys. */
-        void tell(@Nullable Response push) {
+        void onPush(@Nullable Response push) {
             if (push == null
                     || push.type() != ResponseType.PUSH
                     || push.size() < 2
@@ -113,20 +113,20 @@ public final class RedisSources implements SourceLink.Connector {
 
     private static Future<@Nullable Response> greet(RedisLink link) {
         return link.send(Request.cmd(Command.HELLO))
-                .recover(error -> isAnswer(error) ? Future.succeededFuture() : Future.failedFuture(error));
+                .recover(error -> isResponse(error) ? Future.succeededFuture() : Future.failedFuture(error));
     }
 
     private static Future<List<String>> warnings(RedisLink link) {
         return SourceFacts.warnings(link)
-                .recover(error -> isAnswer(error) ? Future.succeededFuture(List.of()) : Future.failedFuture(error));
+                .recover(error -> isResponse(error) ? Future.succeededFuture(List.of()) : Future.failedFuture(error));
     }
 
     private static String version(@Nullable Response hello) {
         return hello == null || !hello.containsKey("version") ? "" : String.valueOf(hello.get("version"));
     }
 
-    private static boolean isAnswer(Throwable error) {
-        return error instanceof LiveLogException failure && failure.kind().isAnswer();
+    private static boolean isResponse(Throwable error) {
+        return error instanceof LiveLogException failure && failure.kind().isResponse();
     }
 
     /** Asks Redis to report changes. Returns the reason why that isn't possible; empty on success. */
@@ -142,7 +142,7 @@ public final class RedisSources implements SourceLink.Connector {
         }
         return link.send(request)
                 .map("")
-                .recover(error -> isAnswer(error)
+                .recover(error -> isResponse(error)
                         ? Future.succeededFuture("Redis refuses CLIENT TRACKING: "
                                 + rights.explained(error, "KEY", Use.READ).getMessage())
                         : Future.failedFuture(error));

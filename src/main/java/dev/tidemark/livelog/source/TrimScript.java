@@ -127,13 +127,13 @@ final class TrimScript {
     }
 
     static SourceTrim.Outcome outcome(@Nullable Response answer) {
-        Response parts = SourceAnswers.list(answer);
-        Response passed = SourceAnswers.list(parts.get(5));
+        Response parts = SourceResponses.list(answer);
+        Response passed = SourceResponses.list(parts.get(5));
         List<String> passedOver = new ArrayList<>(passed.size());
         for (int i = 0; i < passed.size(); i++) {
             passedOver.add(passed.get(i).toString());
         }
-        Position bound = SourceAnswers.position(parts.get(3));
+        Position bound = SourceResponses.position(parts.get(3));
         return new SourceTrim.Outcome(
                 parts.get(0).toInteger() == 1,
                 parts.get(1).toLong(),

@@ -31,7 +31,7 @@ import java.util.List;
  * count is thrown away and begun again. A mismatch is reported only if a second count finds one, too. On the caller's context.
  */
 public final class AuditRead {
-    static final long SECOND_LOOK_MS = 500;
+    static final long RECOUNT_MS = 500;
     private static final int TRIES = 8;
     private static final int PAGE = 500;
 
@@ -50,20 +50,21 @@ public final class AuditRead {
 
     /** Runs the audit. Fails with a retryable {@link Problem} if the stream can't be audited now. */
     public Future<StreamAudit> read() {
-        return look(TRIES)
+        return countOnce(TRIES)
                 .compose(first -> first.mismatches() == 0
                         ? Future.succeededFuture(first)
-                        : later().compose(passed -> look(TRIES)))
-                .recover(failure -> Future.failedFuture(failure instanceof LiveLogException ? source.away() : failure));
+                        : later().compose(passed -> countOnce(TRIES)))
+                .recover(failure ->
+                        Future.failedFuture(failure instanceof LiveLogException ? source.unreachable() : failure));
     }
 
     private Future<Void> later() {
         Promise<Void> passed = Promise.promise();
-        loop.schedule(SECOND_LOOK_MS, passed::complete);
+        loop.schedule(RECOUNT_MS, passed::complete);
         return passed.future();
     }
 
-    private Future<StreamAudit> look(int triesLeft) {
+    private Future<StreamAudit> countOnce(int triesLeft) {
         LiveStream stream = source.stream();
         if (source.isDeleted()) {
             return Future.failedFuture(source.deleted());
@@ -89,7 +90,7 @@ public final class AuditRead {
         }
         return Future.join(stripes).compose(all -> {
             if (!source.watermark().equals(count.watermark())) {
-                return triesLeft > 1 ? look(triesLeft - 1) : Future.failedFuture(notNow("is folded all the time"));
+                return triesLeft > 1 ? countOnce(triesLeft - 1) : Future.failedFuture(notNow("is folded all the time"));
             }
             List<StreamAudit.Stripe> results =
                     stripes.stream().map(Future::result).toList();

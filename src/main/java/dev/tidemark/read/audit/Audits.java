@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Audits a shard's streams continuously, one after the other. Each tick ({@link #beat}) audits a few changed streams,
+ * Audits a shard's streams continuously, one after the other. Each tick ({@link #tick}) audits a few changed streams,
  * and then a few of the others in rotation. Streams that aren't open are skipped, because nothing is appended to them.
  * An audit doesn't keep a stream open. It reads all unfolded entries from Redis, so a large audit is followed by a
  * pause.
@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The ticks run on one event loop. Any thread may read the results.
  */
 public final class Audits {
-    static final int CHANGED_A_BEAT = 8;
-    static final int OTHERS_A_BEAT = 2;
+    static final int CHANGED_PER_TICK = 8;
+    static final int OTHERS_PER_TICK = 2;
     /** Entries that audits read from Redis in a second, on average. Reading an entry costs about as much as appending it. */
     static final int ENTRIES_PER_SECOND = 5_000;
 
@@ -49,10 +49,10 @@ public final class Audits {
     private final Map<StreamId, Seen> seen = new HashMap<>();
     private final Deque<LiveStream> changed = new ArrayDeque<>();
     private final Deque<LiveStream> round = new ArrayDeque<>();
-    private boolean beating;
+    private boolean ticking;
     private long scanAtNs;
     /** Time at which the rate limit has caught up with the entries read so far. No audit begins earlier. */
-    private long paidAtNs;
+    private long nextAuditNs;
 
     /** Mismatches by stream, for streams that have any. Written by the ticks, read by any thread. */
     private final Map<StreamId, Long> mismatches = new ConcurrentHashMap<>();
@@ -75,7 +75,7 @@ public final class Audits {
         this.port = port;
         this.clock = clock;
         scanAtNs = clock.monotonicNs();
-        paidAtNs = scanAtNs - SAVED_NS;
+        nextAuditNs = scanAtNs - SAVED_NS;
         entryNs = servers * 1_000_000_000L / ENTRIES_PER_SECOND;
     }
 
@@ -101,18 +101,18 @@ public final class Audits {
      * Runs one tick: audits a few streams, and then completes. Called several times a second. Does nothing while
      * another tick runs.
      */
-    public Future<Void> beat() {
-        if (beating || clock.monotonicNs() < paidAtNs) {
+    public Future<Void> tick() {
+        if (ticking || clock.monotonicNs() < nextAuditNs) {
             return Future.succeededFuture();
         }
-        beating = true;
+        ticking = true;
         return Future.<Void>succeededFuture()
                 .compose(begun -> {
                     scan();
-                    return next(changed, CHANGED_A_BEAT);
+                    return next(changed, CHANGED_PER_TICK);
                 })
-                .compose(done -> next(round, OTHERS_A_BEAT))
-                .onComplete(ended -> beating = false);
+                .compose(done -> next(round, OTHERS_PER_TICK))
+                .onComplete(ended -> ticking = false);
     }
 
     /** Queues the streams that have changed since their last audit. Runs at most once a second. */
@@ -124,7 +124,7 @@ public final class Audits {
         Collection<? extends LiveStream> all = streams.get();
         boolean begins = round.isEmpty();
         for (LiveStream stream : all) {
-            Seen now = !stream.isDeleted() && isOpen(stream) ? standing(stream) : null;
+            Seen now = !stream.isDeleted() && isOpen(stream) ? stateOf(stream) : null;
             if (now != null) {
                 if (!now.equals(seen.get(stream.id()))) {
                     changed.add(stream);
@@ -145,14 +145,14 @@ public final class Audits {
         if (stream == null) {
             return Future.succeededFuture();
         }
-        Seen now = standing(stream);
+        Seen now = stateOf(stream);
         if (now == null) {
             return next(from, left - 1);
         }
         return Future.succeededFuture(stream).compose(port::audit).transform(audited -> {
             if (audited.succeeded()) {
                 seen.put(stream.id(), now);
-                note(stream.id(), audited.result().mismatches());
+                recordResult(stream.id(), audited.result().mismatches());
                 charge(audited.result());
             }
             return next(from, left - 1);
@@ -175,10 +175,10 @@ public final class Audits {
         long entries =
                 audit.stripes().stream().mapToLong(StreamAudit.Stripe::live).sum();
         long nowNs = clock.monotonicNs();
-        paidAtNs = Math.min(nowNs + PAUSE_NS_MAX, Math.max(paidAtNs, nowNs - SAVED_NS) + entries * entryNs);
+        nextAuditNs = Math.min(nowNs + PAUSE_NS_MAX, Math.max(nextAuditNs, nowNs - SAVED_NS) + entries * entryNs);
     }
 
-    private void note(StreamId id, long count) {
+    private void recordResult(StreamId id, long count) {
         if (count == 0) {
             mismatches.remove(id);
         } else {
@@ -187,7 +187,7 @@ public final class Audits {
     }
 
     /** Returns the stream's current state, or null if it has no archive, as just after its deletion. */
-    private @Nullable Seen standing(LiveStream stream) {
+    private @Nullable Seen stateOf(LiveStream stream) {
         try {
             return new Seen(stream.snapshot().lastOrdinal(), port.watermark(stream));
         } catch (Problem noArchive) {

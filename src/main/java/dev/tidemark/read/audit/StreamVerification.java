@@ -186,7 +186,7 @@ public final class StreamVerification implements Verification {
                     && Arrays.equals(
                             event.payload(), 0, event.payload().length, slab, from, from + archived.payloadLength(i));
             if (!same) {
-                tell(event, "the live log and the archive hold it with other content or another ordinal");
+                report(event, "the live log and the archive hold it with other content or another ordinal");
             }
         }
 
@@ -197,14 +197,14 @@ public final class StreamVerification implements Verification {
             boolean announced = gaps.stream()
                     .anyMatch(
                             gap -> event.id().isAfter(gap.from()) && !event.id().isAfter(gap.to()));
-            tell(
+            report(
                     event,
                     announced
                             ? "it can't be read from the archive; the live log still holds it"
                             : "the archive doesn't hold it, though it lies at or below W; the live log still does");
         }
 
-        private void tell(Event event, String what) {
+        private void report(Event event, String what) {
             findings.add(new Finding(Kind.DIFFERENT, "", Finding.NONE, event.id(), what));
         }
     }

@@ -4,7 +4,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.read.SealedNotices;
 import dev.tidemark.read.merge.MergeRead;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.stream.StreamSnapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 final class ArrivalCursor {
     /** The follower's position; null while the subscription doesn't follow in the order of arrival. */
     @Nullable
-    ReaderPlace now;
+    ReaderPosition now;
 
     private long ordinal;
     private final SealedNotices notices = new SealedNotices();
 
     /** Returns the position just after the events that {@code merge} has read. */
-    ReaderPlace behind(MergeRead merge, StreamSnapshot snapshot) {
+    ReaderPosition after(MergeRead merge, StreamSnapshot snapshot) {
         notices.knows(merge.cursor());
-        return merge.place(merge.cursor()).among(snapshot);
+        return merge.readerPosition(merge.cursor()).withFloorsFor(snapshot);
     }
 
     /** Records that the follower has everything in {@code snapshot}. */
@@ -38,12 +38,12 @@ final class ArrivalCursor {
     }
 
     /** Records which of these delivered events were provisional. */
-    void given(List<Slice> events) {
-        notices.given(SealedNotices.highestProvisional(events));
+    void delivered(List<Slice> events) {
+        notices.delivered(SealedNotices.highestProvisional(events));
     }
 
-    /** See {@link SealedNotices#seals}. */
-    boolean seals(Position frontier) {
-        return notices.seals(frontier);
+    /** See {@link SealedNotices#takeNoticeIfDue}. */
+    boolean takeNoticeIfDue(Position frontier) {
+        return notices.takeNoticeIfDue(frontier);
     }
 }

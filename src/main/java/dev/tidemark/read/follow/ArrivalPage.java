@@ -6,7 +6,7 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.stream.SliceMerge;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
@@ -17,10 +17,10 @@ import java.util.List;
  * The next events for a reader that follows in the order of arrival. Immutable.
  *
  * @param events the events as they are delivered: each with its cursor, and marked if it is provisional
- * @param place the reader's position after them, with a floor for each stripe
+ * @param readerPosition the reader's position after them, with a floor for each stripe
  * @param more true if the snapshot has more events
  */
-record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
+record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean more) {
     private static final int SLAB_AT_FIRST = 4 << 10;
 
     /**
@@ -32,7 +32,7 @@ record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
     static ArrivalPage after(
             Generation generation,
             StreamSnapshot snapshot,
-            ReaderPlace place,
+            ReaderPosition place,
             Position bound,
             int eventsMax,
             long bytesMax) {
@@ -51,7 +51,7 @@ record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
             Position id = chunk.position(i);
             if (id.isAfter(through) && !id.isAfter(bound)) {
                 byte[] cursor = new Cursor(generation, through, reached).bytes();
-                given.addGiven(chunk, i, cursor, id.isAfter(snapshot.frontier()));
+                given.addForReader(chunk, i, cursor, id.isAfter(snapshot.frontier()));
             }
         }
         boolean more = false;
@@ -65,6 +65,6 @@ record ArrivalPage(List<Slice> events, ReaderPlace place, boolean more) {
         }
         List<Slice> events = given.isEmpty() ? List.of() : List.of(given.view().slice());
         Position end = more ? through : Position.max(through, snapshot.frontier());
-        return new ArrivalPage(events, new ReaderPlace(end, reached), more);
+        return new ArrivalPage(events, new ReaderPosition(end, reached), more);
     }
 }

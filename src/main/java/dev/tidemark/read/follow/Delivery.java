@@ -46,25 +46,25 @@ final class Delivery {
      * Delivers the events and gaps that {@code merge} found, in order. Gaps may lie before, between and after the
      * events.
      */
-    void give(List<Slice> events, List<Gap> gaps, MergeRead merge) {
+    void deliver(List<Slice> events, List<Gap> gaps, MergeRead merge) {
         VisibleEvents visible = VisibleEvents.of(source, events, gaps, false);
         List<Slice> rest = visible.events();
         for (Gap gap : visible.gaps()) {
-            give(Slice.through(rest, gap.from()));
+            deliver(Slice.through(rest, gap.from()));
             rest = Slice.after(rest, gap.from());
             if (!owner.isClosed()) {
                 boolean done = !gap.to().isAfter(merge.cursor())
                         && Slice.through(rest, gap.to()).isEmpty();
-                give(gap, done);
+                deliver(gap, done);
             }
         }
-        give(rest);
+        deliver(rest);
         if (!owner.isClosed()) {
             through = Position.max(through, merge.cursor());
         }
     }
 
-    private void give(List<Slice> events) {
+    private void deliver(List<Slice> events) {
         if (!events.isEmpty() && !owner.isClosed()) {
             through = events.get(events.size() - 1).last();
             subscriber.events(events);
@@ -72,8 +72,8 @@ final class Delivery {
     }
 
     /** Delivers a gap that contains no undelivered event. */
-    void give(Gap gap) {
-        give(gap, true);
+    void deliver(Gap gap) {
+        deliver(gap, true);
     }
 
     /**
@@ -81,7 +81,7 @@ final class Delivery {
      *
      * @param done true if all events up to the gap's end are delivered; surviving events may lie inside a gap
      */
-    private void give(Gap gap, boolean done) {
+    private void deliver(Gap gap, boolean done) {
         Position earliest = SeamRead.earliest(source);
         through = done ? Position.max(through, gap.to()) : through;
         subscriber.gap(gap, earliest);

@@ -9,7 +9,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.read.merge.MergePage;
 import dev.tidemark.read.merge.MergeRead;
 import dev.tidemark.read.merge.PagedRead;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
@@ -37,7 +37,7 @@ public final class LiveViewRead {
         private @Nullable StreamSnapshot snapshot;
 
         /** The position among the provisional events; null while the cursor of the final events applies. */
-        private @Nullable ReaderPlace place;
+        private @Nullable ReaderPosition place;
 
         /**
          * Wraps a read of the final events.
@@ -67,23 +67,23 @@ public final class LiveViewRead {
                 // More events have become final meanwhile, so the merge-read goes on with those.
                 return page.notTheLast();
             }
-            ReaderPlace reached = merge.place(merge.cursor()).among(now);
+            ReaderPosition reached = merge.readerPosition(merge.cursor()).withFloorsFor(now);
             if (!now.coversArrivals(reached.floors(), reached.through())) {
-                return new MergePage(page.events(), page.gaps(), MergePage.End.AWAY, false);
+                return new MergePage(page.events(), page.gaps(), MergePage.End.UNREACHABLE, false);
             }
             snapshot = now;
             place = reached;
             return page.notTheLast();
         }
 
-        private MergePage arrivals(StreamSnapshot of, ReaderPlace after, int eventsMax, long bytesMax) {
+        private MergePage arrivals(StreamSnapshot of, ReaderPosition after, int eventsMax, long bytesMax) {
             ArrivalPage next = ArrivalPage.after(source.generation(), of, after, bound, eventsMax, bytesMax);
             if (next.more()) {
-                place = next.place();
+                place = next.readerPosition();
                 return new MergePage(next.events(), List.of(), MergePage.End.MORE, true);
             }
             // Arrival floors would hide the events above the bound from a reader that goes on from the last cursor.
-            place = bound.isBefore(of.tail()) ? null : next.place();
+            place = bound.isBefore(of.tail()) ? null : next.readerPosition();
             return new MergePage(next.events(), of.gaps(after.through(), bound), MergePage.End.REACHED, true);
         }
 
@@ -138,7 +138,7 @@ public final class LiveViewRead {
             Generation generation = source.generation();
             ChunkBuilder page = ChunkBuilder.inGivenOrder(generation, Math.max(1, left - first), 4 << 10);
             for (Slice slice : provisional.subList(first, left)) {
-                page.addGiven(slice.chunk(), slice.from(), new Cursor(generation, slice.first()).bytes(), true);
+                page.addForReader(slice.chunk(), slice.from(), new Cursor(generation, slice.first()).bytes(), true);
             }
             left = first;
             List<Gap> gaps =

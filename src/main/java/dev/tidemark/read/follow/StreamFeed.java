@@ -3,9 +3,9 @@ package dev.tidemark.read.follow;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.ReadPace;
-import dev.tidemark.read.Rounds;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.FanOut;
+import dev.tidemark.read.ReadLimits;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
@@ -16,10 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link Rounds}. A round
+ * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link FanOut}. A round
  * serves all members from one snapshot, and those at the same position share one list of events.
  */
-final class StreamFeed implements Rounds.Work<StreamSubscription> {
+final class StreamFeed implements FanOut.Work<StreamSubscription> {
     /**
      * Number of positions whose events are cached during a round. One isn't enough, because followers that were slow
      * for a moment are at other positions than the rest.
@@ -28,8 +28,8 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
 
     private final LiveStream stream;
     private final EventLoop loop;
-    private final ReadPace pace;
-    private final Rounds<StreamSubscription> rounds;
+    private final ReadLimits pace;
+    private final FanOut<StreamSubscription> rounds;
     private @Nullable Runnable unfollow;
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
     /** The cached events of this round, for the most recently requested positions, newest first. */
@@ -41,13 +41,13 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
     private record Batch(StreamSnapshot snapshot, Position after, List<Slice> events) {}
 
     /** Arrivals after a reader's position in a snapshot. */
-    private record ArrivedBatch(StreamSnapshot snapshot, ReaderPlace place, ArrivalPage arrived) {}
+    private record ArrivedBatch(StreamSnapshot snapshot, ReaderPosition place, ArrivalPage arrived) {}
 
-    StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadPace pace) {
+    StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadLimits pace) {
         this.stream = stream;
         this.loop = loop;
         this.pace = pace;
-        rounds = new Rounds<>(this, loop, clock, pace.fanOutPerTurn());
+        rounds = new FanOut<>(this, loop, clock, pace.fanOutPerTurn());
     }
 
     EventLoop loop() {
@@ -121,7 +121,7 @@ final class StreamFeed implements Rounds.Work<StreamSubscription> {
     }
 
     /** Like {@link #eventsAfter}, in the order of arrival. */
-    ArrivalPage arrivedAfter(StreamSnapshot from, ReaderPlace place) {
+    ArrivalPage arrivedAfter(StreamSnapshot from, ReaderPosition place) {
         ArrivedBatch last = arrivedBatch;
         if (last != null && last.snapshot == from && last.place.equals(place)) {
             return last.arrived;

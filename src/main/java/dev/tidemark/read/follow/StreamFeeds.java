@@ -1,7 +1,7 @@
 package dev.tidemark.read.follow;
 
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
@@ -18,7 +18,7 @@ public final class StreamFeeds {
     private final AtomicLong subscriptions = new AtomicLong();
     private final AtomicLong behind = new AtomicLong();
     private final Clock clock;
-    private final ReadPace pace;
+    private final ReadLimits pace;
 
     private record Key(EventLoop loop, StreamId stream) {
         /**
@@ -36,7 +36,7 @@ public final class StreamFeeds {
         }
     }
 
-    public StreamFeeds(Clock clock, ReadPace pace) {
+    public StreamFeeds(Clock clock, ReadLimits pace) {
         this.clock = clock;
         this.pace = pace;
     }

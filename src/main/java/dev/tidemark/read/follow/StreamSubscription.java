@@ -5,7 +5,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
@@ -14,7 +14,7 @@ import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.read.merge.MergePage;
 import dev.tidemark.read.merge.MergeRead;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.read.merge.SeamRead;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.read.merge.VisibleEvents;
@@ -59,7 +59,7 @@ public final class StreamSubscription implements Subscription {
     private final SubscribeRequest request;
     private final Subscriber subscriber;
     private final SeamRead seams;
-    private final ReadPace pace;
+    private final ReadLimits pace;
     private final StreamFeeds feeds;
     private final StreamFeed feed;
     private final Delivery delivery;
@@ -86,7 +86,7 @@ public final class StreamSubscription implements Subscription {
             SubscribeRequest request,
             Subscriber subscriber,
             SeamRead seams,
-            ReadPace pace,
+            ReadLimits pace,
             StreamFeeds feeds,
             EventLoop loop) {
         this.source = source;
@@ -95,7 +95,7 @@ public final class StreamSubscription implements Subscription {
         this.seams = seams;
         this.pace = pace;
         this.feeds = feeds;
-        merge = new MergeRead(source, ReaderPlace.at(Position.ZERO), true, Position.MAX);
+        merge = new MergeRead(source, ReaderPosition.at(Position.ZERO), true, Position.MAX);
         delivery = new Delivery(source, request, subscriber, this);
         feed = feeds.join(source.stream(), loop, this);
     }
@@ -166,9 +166,9 @@ public final class StreamSubscription implements Subscription {
         subscriber.hello(source.stream().id(), cursor(), seam());
         Gap gap = start.gap();
         if (gap != null && !isClosed()) {
-            delivery.give(gap);
+            delivery.deliver(gap);
         }
-        giveProvisional(start.first());
+        deliverProvisional(start.first());
         run();
     }
 
@@ -180,7 +180,7 @@ public final class StreamSubscription implements Subscription {
         }
         ClientMemory memory = source.memory();
         long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(pace.batchBytes());
-        Subscriber.Turn turn = bytes == 0 ? Subscriber.Turn.FREE : subscriber.turn();
+        Subscriber.ReadPermit turn = bytes == 0 ? Subscriber.ReadPermit.FREE : subscriber.requestRead();
         if (turn == null) {
             return;
         }
@@ -202,28 +202,28 @@ public final class StreamSubscription implements Subscription {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
             // Discard the page and read it again later, because a pause may last for ever and must hold no memory.
-            merge = new MergeRead(source, merge.place(delivery.through()), false, Position.MAX);
+            merge = new MergeRead(source, merge.readerPosition(delivery.through()), false, Position.MAX);
             run();
         } else {
-            give(next.result());
+            deliver(next.result());
         }
     }
 
-    private void give(MergePage page) {
+    private void deliver(MergePage page) {
         attempts = 0;
-        delivery.give(page.events(), page.gaps(), merge);
+        delivery.deliver(page.events(), page.gaps(), merge);
         if (isClosed()) {
             return;
         }
         switch (page.end()) {
             case MORE -> feed.loop().post(this::run);
-            case AWAY -> waitAWhile();
+            case UNREACHABLE -> waitAWhile();
             case REACHED -> {
                 enter(State.FOLLOWING);
                 StreamSnapshot snapshot = source.snapshot();
                 caughtUpIsDue = true;
-                if (!givesOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
-                    tellCaughtUp();
+                if (!deliversOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
+                    reportCaughtUp();
                 }
                 if (!isClosed()) {
                     feed.request();
@@ -232,7 +232,7 @@ public final class StreamSubscription implements Subscription {
         }
     }
 
-    private void tellCaughtUp() {
+    private void reportCaughtUp() {
         if (caughtUpIsDue && !isClosed()) {
             caughtUpIsDue = false;
             subscriber.caughtUp(cursor());
@@ -289,7 +289,7 @@ public final class StreamSubscription implements Subscription {
     }
 
     private void follow(StreamSnapshot snapshot) {
-        if (givesOnArrival(snapshot)) {
+        if (deliversOnArrival(snapshot)) {
             followArrivals(snapshot);
             return;
         }
@@ -304,10 +304,10 @@ public final class StreamSubscription implements Subscription {
         } else if (writable) {
             List<Slice> events = feed.eventsAfter(snapshot, merge.cursor());
             if (events.isEmpty()) {
-                delivery.give(events, merge.followTo(snapshot, end), merge);
+                delivery.deliver(events, merge.followTo(snapshot, end), merge);
                 return;
             }
-            delivery.give(events, merge.follow(snapshot, events), merge);
+            delivery.deliver(events, merge.follow(snapshot, events), merge);
             if (!isClosed() && end.isAfter(merge.cursor())) {
                 feed.request();
             }
@@ -315,7 +315,7 @@ public final class StreamSubscription implements Subscription {
     }
 
     /** True if events are delivered before their order is final. */
-    private boolean givesOnArrival(StreamSnapshot snapshot) {
+    private boolean deliversOnArrival(StreamSnapshot snapshot) {
         return !snapshot.arrivesInOrder() && request.view() == View.LIVE;
     }
 
@@ -324,8 +324,8 @@ public final class StreamSubscription implements Subscription {
         if (paused) {
             return;
         }
-        ReaderPlace at = arrivals.now;
-        ReaderPlace now = at == null ? arrivals.behind(merge, snapshot) : at;
+        ReaderPosition at = arrivals.now;
+        ReaderPosition now = at == null ? arrivals.after(merge, snapshot) : at;
         boolean writable = subscriber.writable();
         boolean covered = snapshot.coversArrivals(now.floors(), now.through());
         if (at == null && !covered) {
@@ -340,15 +340,15 @@ public final class StreamSubscription implements Subscription {
             fallBehind(snapshot, writable);
         } else if (writable) {
             ArrivalPage next = feed.arrivedAfter(snapshot, now);
-            snapshot.gaps(now.through(), next.place().through()).forEach(delivery::give);
+            snapshot.gaps(now.through(), next.readerPosition().through()).forEach(delivery::deliver);
             if (isClosed()) {
                 return;
             }
-            moveTo(next.place());
+            moveTo(next.readerPosition());
             if (!next.more()) {
                 arrivals.hasAll(snapshot);
             }
-            giveProvisional(next.events());
+            deliverProvisional(next.events());
             if (isClosed()) {
                 return;
             }
@@ -356,23 +356,23 @@ public final class StreamSubscription implements Subscription {
                 feed.request();
                 return;
             }
-            tellCaughtUp();
-            if (!isClosed() && arrivals.seals(snapshot.frontier())) {
+            reportCaughtUp();
+            if (!isClosed() && arrivals.takeNoticeIfDue(snapshot.frontier())) {
                 subscriber.sealed(snapshot.frontier());
             }
         }
     }
 
-    private void moveTo(ReaderPlace next) {
+    private void moveTo(ReaderPosition next) {
         arrivals.now = next;
         delivery.movedTo(next.through());
     }
 
-    private void giveProvisional(List<Slice> events) {
+    private void deliverProvisional(List<Slice> events) {
         if (events.isEmpty() || isClosed()) {
             return;
         }
-        arrivals.given(events);
+        arrivals.delivered(events);
         subscriber.events(VisibleEvents.ofArrivals(source, events));
     }
 
@@ -381,15 +381,15 @@ public final class StreamSubscription implements Subscription {
             case ARCHIVE -> goBack();
             case SKIP -> {
                 skipping = !writable;
-                if (writable && givesOnArrival(snapshot)) {
+                if (writable && deliversOnArrival(snapshot)) {
                     Position from = delivery.through();
-                    moveTo(ReaderPlace.after(snapshot));
+                    moveTo(ReaderPosition.after(snapshot));
                     arrivals.hasAll(snapshot);
-                    delivery.give(new Gap(from, Position.max(from, snapshot.tail()), Gap.Reason.SKIPPED));
+                    delivery.deliver(new Gap(from, Position.max(from, snapshot.tail()), Gap.Reason.SKIPPED));
                     delivery.movedTo(snapshot.frontier());
-                    tellCaughtUp();
+                    reportCaughtUp();
                 } else if (writable) {
-                    delivery.give(List.of(), List.of(merge.skipTo(snapshot)), merge);
+                    delivery.deliver(List.of(), List.of(merge.skipTo(snapshot)), merge);
                 }
             }
             case CLOSE -> end(ReadProblems.tooSlow());
@@ -398,7 +398,7 @@ public final class StreamSubscription implements Subscription {
 
     private void goBack() {
         Cursor cursor = cursor();
-        ReaderPlace from = arrivals.now;
+        ReaderPosition from = arrivals.now;
         arrivals.now = null;
         if (from != null) {
             merge = new MergeRead(source, from, false, Position.MAX);
@@ -449,8 +449,8 @@ public final class StreamSubscription implements Subscription {
 
     @Override
     public Cursor cursor() {
-        ReaderPlace at = arrivals.now;
-        return (at == null ? merge.place(delivery.through()) : at).cursor(source.generation());
+        ReaderPosition at = arrivals.now;
+        return (at == null ? merge.readerPosition(delivery.through()) : at).cursor(source.generation());
     }
 
     @Override

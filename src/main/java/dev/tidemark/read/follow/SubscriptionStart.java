@@ -6,13 +6,13 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.read.merge.MergePage;
 import dev.tidemark.read.merge.RangeRead;
 import dev.tidemark.read.merge.ReadRange;
-import dev.tidemark.read.merge.ReaderPlace;
+import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.read.merge.ReverseRead;
 import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.stream.StreamSnapshot;
@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
  * @param gap the gap to report before these events; null if there is none
  */
 public record SubscriptionStart(
-        ReaderPlace place,
+        ReaderPosition place,
         boolean fromEarliest,
         List<Slice> first,
         @Nullable Gap gap) {
     public static final String EARLIEST = "earliest";
     public static final String LATEST = "latest";
 
-    private static SubscriptionStart at(ReaderPlace place, List<Slice> first) {
+    private static SubscriptionStart at(ReaderPosition place, List<Slice> first) {
         return new SubscriptionStart(place, false, first, null);
     }
 
     private static SubscriptionStart earliest(@Nullable Gap gap) {
-        return new SubscriptionStart(ReaderPlace.at(Position.ZERO), true, List.of(), gap);
+        return new SubscriptionStart(ReaderPosition.at(Position.ZERO), true, List.of(), gap);
     }
 
     /**
@@ -49,7 +49,7 @@ public record SubscriptionStart(
      * earliest event or at a cursor. The tail is unknown then, so {@code latest} and {@code tail} fail with
      * unavailable.
      */
-    public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadPace pace) {
+    public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadLimits pace) {
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
             if (opened && !snapshot.isOpen()) {
@@ -57,12 +57,12 @@ public record SubscriptionStart(
             }
             String after = request.after();
             if (request.tail() >= 0) {
-                return opened ? tail(source, snapshot, request, pace) : Future.failedFuture(source.away());
+                return opened ? tail(source, snapshot, request, pace) : Future.failedFuture(source.unreachable());
             }
             if (after == null || after.equals(LATEST)) {
                 return opened
                         ? Future.succeededFuture(latest(snapshot, request.view()))
-                        : Future.failedFuture(source.away());
+                        : Future.failedFuture(source.unreachable());
             }
             return after.equals(EARLIEST)
                     ? Future.succeededFuture(earliest(null))
@@ -72,7 +72,7 @@ public record SubscriptionStart(
 
     private static SubscriptionStart latest(StreamSnapshot snapshot, View view) {
         boolean withProvisional = view == View.LIVE && snapshot.tail().isAfter(snapshot.frontier());
-        return at(withProvisional ? ReaderPlace.after(snapshot) : ReaderPlace.at(snapshot.end()), List.of());
+        return at(withProvisional ? ReaderPosition.after(snapshot) : ReaderPosition.at(snapshot.end()), List.of());
     }
 
     /**
@@ -80,7 +80,7 @@ public record SubscriptionStart(
      * position to continue from, so nothing is missing or repeated.
      */
     private static Future<SubscriptionStart> tail(
-            StreamSource source, StreamSnapshot snapshot, SubscribeRequest request, ReadPace pace) {
+            StreamSource source, StreamSnapshot snapshot, SubscribeRequest request, ReadLimits pace) {
         int n = request.tail();
         List<Slice> provisional = request.view() == View.LIVE ? snapshot.provisional() : List.of();
         if (n > provisional.size() || provisional.isEmpty()) {
@@ -89,7 +89,7 @@ public record SubscriptionStart(
             return newest(source, read, end, n - provisional.size(), pace);
         }
         List<Slice> newest = provisional.subList(provisional.size() - n, provisional.size());
-        ReaderPlace end = ReaderPlace.after(snapshot);
+        ReaderPosition end = ReaderPosition.after(snapshot);
         return Future.succeededFuture(at(end, end.marked(source.generation(), newest)));
     }
 
@@ -100,10 +100,10 @@ public record SubscriptionStart(
      * @param oldest the oldest event found so far, or a position above all events
      */
     private static Future<SubscriptionStart> newest(
-            StreamSource source, ReverseRead read, Position oldest, int wanted, ReadPace pace) {
+            StreamSource source, ReverseRead read, Position oldest, int wanted, ReadLimits pace) {
         return read.next(Math.min(wanted, pace.pageEvents()), pace.pageBytes()).compose(page -> {
             if (!page.complete()) {
-                return Future.failedFuture(source.away());
+                return Future.failedFuture(source.unreachable());
             }
             Position reached =
                     page.events().isEmpty() ? oldest : page.events().get(0).first();
@@ -115,7 +115,7 @@ public record SubscriptionStart(
                     && source.gaps(Position.ZERO, Position.MAX).isEmpty();
             return Future.succeededFuture(
                     missing == 0 || whole
-                            ? at(ReaderPlace.at(source.generation().lastBelow(reached)), List.of())
+                            ? at(ReaderPosition.at(source.generation().lastBelow(reached)), List.of())
                             : earliest(null));
         });
     }
@@ -125,7 +125,7 @@ public record SubscriptionStart(
         Cursor cursor;
         try {
             cursor = ReadRange.cursor("after", after, source.generation());
-            RangeRead.checkFloors(source, ReaderPlace.at(cursor));
+            RangeRead.checkFloors(source, ReaderPosition.at(cursor));
         } catch (Problem wrong) {
             return wrong.kind() == Problem.Kind.GENERATION_CHANGED && !request.closeOnGap()
                     ? Future.succeededFuture(earliest(reset(source)))
@@ -134,7 +134,7 @@ public record SubscriptionStart(
         Future<Void> reached = snapshot.isOpen()
                 ? RangeRead.checkReached(source, snapshot, cursor.position())
                 : Future.succeededFuture();
-        return reached.map(v -> at(ReaderPlace.at(cursor), List.of()));
+        return reached.map(v -> at(ReaderPosition.at(cursor), List.of()));
     }
 
     private static Gap reset(StreamSource source) {

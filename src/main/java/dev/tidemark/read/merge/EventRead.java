@@ -8,7 +8,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.livelog.LiveLogException;
-import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
@@ -50,21 +50,21 @@ public final class EventRead {
         }
         if (snapshot.covers(before)) {
             Event found = snapshot.find(id);
-            source.gave(Place.MEMORY, found == null ? 0 : 1);
+            source.countRead(Origin.MEMORY, found == null ? 0 : 1);
             return found == null ? Future.failedFuture(none(source, id)) : Future.succeededFuture(found);
         }
         if (!id.isAfter(source.watermark())) {
             return source.archived(before, id, 1, Long.MAX_VALUE).compose(page -> archived(source, id, page));
         }
         if (!snapshot.isOpen()) {
-            return opened ? read(source, id) : Future.failedFuture(source.away());
+            return opened ? read(source, id) : Future.failedFuture(source.unreachable());
         }
         return live(source, id);
     }
 
     private static Future<Event> archived(StreamSource source, Position id, ArchivePage page) {
         if (page.events().count() > 0) {
-            source.gave(Place.ARCHIVE, 1);
+            source.countRead(Origin.ARCHIVE, 1);
             return Future.succeededFuture(page.events().event(0));
         }
         if (!source.removed(id.previous(), id).isEmpty()) {
@@ -88,19 +88,20 @@ public final class EventRead {
                     if (!id.isAfter(source.watermarkAgain(watermark))) {
                         return read(source, id);
                     }
-                    source.gave(Place.LIVE, live.events().size());
+                    source.countRead(Origin.LIVE, live.events().size());
                     return live.events().isEmpty()
                             ? Future.failedFuture(none(source, id))
                             : Future.succeededFuture(live.events().get(0));
                 })
-                .recover(failure -> Future.failedFuture(failure instanceof LiveLogException ? source.away() : failure));
+                .recover(failure ->
+                        Future.failedFuture(failure instanceof LiveLogException ? source.unreachable() : failure));
     }
 
     private static Problem none(StreamSource source, Position id) {
         return source.stream().isOurs()
                 ? Problem.notFound("stream '" + source.stream().name() + "' has no event "
                         + source.generation().idText(id))
-                : source.away();
+                : source.unreachable();
     }
 
     private static Problem gone(StreamSource source, Position id, Gap gap) {

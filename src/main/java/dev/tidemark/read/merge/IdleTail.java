@@ -3,7 +3,7 @@ package dev.tidemark.read.merge;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.read.ReadFigures;
+import dev.tidemark.read.ReadMetrics;
 import dev.tidemark.read.TailAnswer;
 import io.vertx.core.Future;
 import java.util.List;
@@ -22,8 +22,8 @@ public final class IdleTail {
         List<Slice> kept = Slice.after(
                 source.stream().idleTail(), source.earliestArchived().previous());
         if (endsAt(kept, last) && isEnough(source, kept, n)) {
-            source.gave(ReadFigures.Place.MEMORY, Math.min(n, Slice.count(kept)));
-            return Future.succeededFuture(answer(source, kept, n, true, bytesMax));
+            source.countRead(ReadMetrics.Origin.MEMORY, Math.min(n, Slice.count(kept)));
+            return Future.succeededFuture(toTail(source, kept, n, true, bytesMax));
         }
         // Read at least one event even if n is 0, to verify that the newest event exists.
         ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
@@ -38,10 +38,10 @@ public final class IdleTail {
                     }
                     if (deep.complete() && isEnough(source, events, n)) {
                         source.keep(events);
-                        return answer(source, events, n, true, bytesMax);
+                        return toTail(source, events, n, true, bytesMax);
                     }
                     return Slice.jsonBytes(events) >= bytesMax
-                            ? answer(source, events, n, false, bytesMax)
+                            ? toTail(source, events, n, false, bytesMax)
                             : Optional.empty();
                 });
     }
@@ -56,7 +56,7 @@ public final class IdleTail {
                 || (events.get(0).first().equals(source.earliestArchived()) && !source.mayLackSome());
     }
 
-    private static Optional<TailAnswer> answer(
+    private static Optional<TailAnswer> toTail(
             StreamSource source, List<Slice> events, int n, boolean complete, long bytesMax) {
         int surplus = Slice.count(events) - n;
         List<Slice> newest = surplus > 0 ? Slice.after(events, ReverseRead.nth(events, surplus)) : events;

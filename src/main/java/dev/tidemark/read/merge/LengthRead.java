@@ -18,7 +18,7 @@ public final class LengthRead {
     public static Future<Long> read(StreamSource source) {
         return source.open()
                 .compose(opened ->
-                        opened && source.stream().isOurs() ? count(source) : Future.failedFuture(source.away()));
+                        opened && source.stream().isOurs() ? count(source) : Future.failedFuture(source.unreachable()));
     }
 
     private static Future<Long> count(StreamSource source) {
@@ -33,7 +33,7 @@ public final class LengthRead {
             long above = snapshot.countAfter(watermark) - snapshot.provisional().size();
             return Future.succeededFuture(archived + above);
         }
-        MergeRead above = new MergeRead(source, ReaderPlace.at(watermark), false, snapshot.end());
+        MergeRead above = new MergeRead(source, ReaderPosition.at(watermark), false, snapshot.end());
         return countOn(source, above, archived);
     }
 
@@ -43,7 +43,7 @@ public final class LengthRead {
             return switch (page.end()) {
                 case MORE -> countOn(source, read, count);
                 case REACHED -> Future.succeededFuture(count);
-                case AWAY -> Future.failedFuture(source.away());
+                case UNREACHABLE -> Future.failedFuture(source.unreachable());
             };
         });
     }

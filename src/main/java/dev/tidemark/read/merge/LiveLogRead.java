@@ -181,7 +181,7 @@ final class LiveLogRead {
 
     private Future<Part> fromLiveLog(int stripe, StripeSnapshot memory, Position after, int count) {
         if (memory.hasWindow()) {
-            return Future.failedFuture(source.mending());
+            return Future.failedFuture(source.refoldProblem());
         }
         return source.live(stripe, after, memory.floor(), count).map(page -> {
             learnSize(page.events());

@@ -53,7 +53,7 @@ public final class LiveTail {
                 || source.mayLackSome()) {
             return Future.succeededFuture(List.of());
         }
-        source.need(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));
+        source.reserve(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));
         Promise<List<Slice>> found = Promise.promise();
         Runnable cancel = loops.loop().schedule(WAIT_MS, () -> found.tryComplete(List.of()));
         // Read from the end if possible, which saves the check for a pack that spans the upper bound.

@@ -20,7 +20,7 @@ public record MergePage(List<Slice> events, List<Gap> gaps, End end, boolean com
         /** The bound or the tail was reached. */
         REACHED,
         /** The source of the next events is unreachable for now. */
-        AWAY
+        UNREACHABLE
     }
 
     public int count() {

@@ -7,7 +7,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.livelog.LiveLogException;
-import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
@@ -34,16 +34,16 @@ public final class MergeRead implements PagedRead {
     private final StreamSource source;
     private final Position through;
     private final LiveLogRead liveLog;
-    private final ReaderPlace start;
+    private final ReaderPosition start;
     /** The position up to which the stream has been read. It may lie after the last event. */
     private Position position;
     /** The end of the last event or gap that was returned. */
-    private Position given;
+    private Position returnedThrough;
     /**
      * For a reader that begins at the earliest event, the position up to which retention had removed everything at its
      * start. That part isn't reported as a gap. {@link Position#ZERO} for all other readers.
      */
-    private final Position keptAbove;
+    private final Position prunedAtStart;
     /**
      * Creates a read of one range.
      *
@@ -52,19 +52,19 @@ public final class MergeRead implements PagedRead {
      *     removed; {@code start} must be zero
      * @param through inclusive; {@link Position#MAX} to continue with the tail
      */
-    public MergeRead(StreamSource source, ReaderPlace start, boolean fromEarliest, Position through) {
+    public MergeRead(StreamSource source, ReaderPosition start, boolean fromEarliest, Position through) {
         this.source = source;
         this.start = start;
         this.through = through;
         liveLog = new LiveLogRead(source);
-        keptAbove = fromEarliest ? source.prunedThrough() : Position.ZERO;
+        prunedAtStart = fromEarliest ? source.prunedThrough() : Position.ZERO;
         position = start.through();
-        given = Position.max(position, keptAbove);
+        returnedThrough = Position.max(position, prunedAtStart);
     }
 
     /** The position up to which everything has been returned or reported as a gap. */
     public Position cursor() {
-        return given;
+        return returnedThrough;
     }
 
     /** True if the whole range was read. False if the read has stopped at the frontier, and the range goes further. */
@@ -74,11 +74,11 @@ public final class MergeRead implements PagedRead {
 
     @Override
     public Cursor cursor(Position max) {
-        return place(Position.min(given, max)).cursor(source.generation());
+        return readerPosition(Position.min(returnedThrough, max)).cursor(source.generation());
     }
 
     /** Returns the reader's position with its arrival floors, once it has everything up to {@code position}. */
-    public ReaderPlace place(Position position) {
+    public ReaderPosition readerPosition(Position position) {
         return start.moved(position);
     }
 
@@ -89,7 +89,7 @@ public final class MergeRead implements PagedRead {
                 .recover(failure -> page.isEmpty()
                         ? Future.failedFuture(failure)
                         : Future.succeededFuture(page.rising(MergePage.End.MORE)))
-                .onSuccess(read -> source.noteDepth(read.events()));
+                .onSuccess(read -> source.recordDepth(read.events()));
     }
 
     private Future<MergePage> fill(PageBuilder page) {
@@ -117,7 +117,7 @@ public final class MergeRead implements PagedRead {
             } else {
                 return source.open()
                         .compose(opened ->
-                                opened ? fill(page) : Future.succeededFuture(page.rising(MergePage.End.AWAY)));
+                                opened ? fill(page) : Future.succeededFuture(page.rising(MergePage.End.UNREACHABLE)));
             }
         }
     }
@@ -128,9 +128,9 @@ public final class MergeRead implements PagedRead {
             // The range may end within a loss.
             page.announce(followTo(snapshot, end));
         } else {
-            for (Gap gap : source.gaps(given, through)) {
+            for (Gap gap : source.gaps(returnedThrough, through)) {
                 page.announce(gap);
-                given = gap.to();
+                returnedThrough = gap.to();
             }
         }
         return page.rising(MergePage.End.REACHED);
@@ -140,9 +140,9 @@ public final class MergeRead implements PagedRead {
 
     private void passRemoved(PageBuilder page, List<Gap> removed) {
         for (Gap gap : removed) {
-            gap.within(keptAbove, through).ifPresent(page::announce);
+            gap.within(prunedAtStart, through).ifPresent(page::announce);
             position = gap.to();
-            given = Position.max(given, position);
+            returnedThrough = Position.max(returnedThrough, position);
         }
     }
 
@@ -156,7 +156,7 @@ public final class MergeRead implements PagedRead {
         // has.
         boolean all = Slice.count(events) < eventsMax && Slice.jsonBytes(events) < bytesMax;
         if (!events.isEmpty()) {
-            source.gave(Place.MEMORY, Slice.count(events));
+            source.countRead(Origin.MEMORY, Slice.count(events));
             page.announce(follow(snapshot, events));
             page.addAll(start.unseen(events));
         }
@@ -175,17 +175,17 @@ public final class MergeRead implements PagedRead {
      * Returns the gaps on the way.
      */
     public List<Gap> followTo(StreamSnapshot snapshot, Position last) {
-        List<Gap> gaps = snapshot.gaps(given, last);
-        given = Position.max(given, last);
+        List<Gap> gaps = snapshot.gaps(returnedThrough, last);
+        returnedThrough = Position.max(returnedThrough, last);
         position = Position.max(position, last);
         return gaps;
     }
 
     /** Skips everything between the reader's cursor and the tail of {@code snapshot}; returns the gap. */
     public Gap skipTo(StreamSnapshot snapshot) {
-        Gap gap = new Gap(given, Position.max(snapshot.tail(), snapshot.end()), Gap.Reason.SKIPPED);
+        Gap gap = new Gap(returnedThrough, Position.max(snapshot.tail(), snapshot.end()), Gap.Reason.SKIPPED);
         position = gap.to();
-        given = position;
+        returnedThrough = position;
         return gap;
     }
 
@@ -204,11 +204,11 @@ public final class MergeRead implements PagedRead {
                     if (archived.more() && !last.isAfter(position)) {
                         return Future.failedFuture(noProgress(position));
                     }
-                    source.gave(Place.ARCHIVE, archived.events().count());
+                    source.countRead(Origin.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
                     page.addAll(start.unseen(List.of(archived.events().slice())));
-                    page.announce(source.gaps(given, last, archived.gaps()));
-                    given = Position.max(given, last);
+                    page.announce(source.gaps(returnedThrough, last, archived.gaps()));
+                    returnedThrough = Position.max(returnedThrough, last);
                     position = archived.more() ? last : Position.max(end, last);
                     return fill(page);
                 });
@@ -243,7 +243,7 @@ public final class MergeRead implements PagedRead {
                     if (source.watermarkAgain(watermark).isAfter(position)) {
                         return fill(page);
                     }
-                    source.gave(Place.LIVE, Slice.count(live.events()));
+                    source.countRead(Origin.LIVE, Slice.count(live.events()));
                     page.announce(live.gaps());
                     page.addAll(start.unseen(live.events()));
                     if (!live.events().isEmpty()) {
@@ -256,7 +256,7 @@ public final class MergeRead implements PagedRead {
                     return fill(page);
                 })
                 .recover(failure -> failure instanceof LiveLogException
-                        ? Future.succeededFuture(page.rising(MergePage.End.AWAY))
+                        ? Future.succeededFuture(page.rising(MergePage.End.UNREACHABLE))
                         : Future.failedFuture(failure));
     }
 }

@@ -49,7 +49,7 @@ public final class MergedTail {
      * @param end the position of a reader that has all of these events
      * @param floor position above which the memory of all stripes is complete
      */
-    private record Choice(List<List<Position>> ids, ReaderPlace end, Position floor) {}
+    private record Choice(List<List<Position>> ids, ReaderPosition end, Position floor) {}
 
     public Future<TailAnswer> read(long bytesMax) {
         LiveStream stream = source.stream();
@@ -65,7 +65,7 @@ public final class MergedTail {
                 .compose(all -> {
                     Choice choice =
                             fitting(choose(asked.stream().map(Future::result).toList(), top), bytesMax);
-                    return fetch(choice.ids).compose(found -> answer(choice, found, bytesMax));
+                    return fetch(choice.ids).compose(found -> toTail(choice, found, bytesMax));
                 })
                 .onComplete(done -> timeout.tryComplete());
     }
@@ -105,7 +105,7 @@ public final class MergedTail {
                                 .filter(id -> id.isAfter(above))
                                 .toList())
                         .toList(),
-                new ReaderPlace(Position.min(tail, frontier), arrived),
+                new ReaderPosition(Position.min(tail, frontier), arrived),
                 floor);
     }
 
@@ -134,7 +134,7 @@ public final class MergedTail {
         for (Slice slice : merged(held)) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (bytes - slice.chunk().jsonLength(i) <= bytesMax) {
-                    source.need(2 * bytes);
+                    source.reserve(2 * bytes);
                     return above(dropped, choice);
                 }
                 bytes -= slice.chunk().jsonLength(i);
@@ -208,7 +208,7 @@ public final class MergedTail {
         return fetched.map(done -> merged(parts));
     }
 
-    private Future<TailAnswer> answer(Choice choice, List<Slice> found, long bytesMax) {
+    private Future<TailAnswer> toTail(Choice choice, List<Slice> found, long bytesMax) {
         Position end = choice.end.through();
         List<Slice> provisional = new ArrayList<>();
         for (Slice slice : Slice.after(found, end)) {
@@ -216,7 +216,7 @@ public final class MergedTail {
                 provisional.add(new Slice(slice.chunk(), i, i + 1));
             }
         }
-        TailRead.Cut cut = new TailRead.Cut(Slice.through(found, end), provisional, choice.end, choice.floor);
-        return TailRead.answer(source, source.snapshot(), cut, n, bytesMax, complete);
+        TailRead.InMemory cut = new TailRead.InMemory(Slice.through(found, end), provisional, choice.end, choice.floor);
+        return TailRead.toTail(source, source.snapshot(), cut, n, bytesMax, complete);
     }
 }

@@ -85,7 +85,7 @@ public final class OverhangingLosses implements PagedRead {
             return read.next(eventsMax, bytesMax);
         }
         // Look the losses up before reading the page, because a failed call must not move the cursor.
-        Future<List<Gap>> found = gaps == null ? look().onSuccess(seen -> gaps = seen) : Future.succeededFuture(gaps);
+        Future<List<Gap>> found = gaps == null ? lookUp().onSuccess(seen -> gaps = seen) : Future.succeededFuture(gaps);
         return found.compose(above -> read.next(eventsMax, bytesMax).map(page -> with(above, page)));
     }
 
@@ -100,7 +100,7 @@ public final class OverhangingLosses implements PagedRead {
         return new MergePage(page.events(), all.toList(), page.end(), page.complete());
     }
 
-    private Future<List<Gap>> look() {
+    private Future<List<Gap>> lookUp() {
         StreamSnapshot memory = source.snapshot();
         List<Gap> inMemory = memory.losses().all().stream()
                 .filter(loss -> loss.kind() == Loss.Kind.UNREAD_AMONG_EVENTS

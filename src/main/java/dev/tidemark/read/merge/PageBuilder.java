@@ -74,7 +74,7 @@ final class PageBuilder {
     }
 
     MergePage rising(MergePage.End end) {
-        return new MergePage(events, Gap.joined(gaps), end, end != MergePage.End.AWAY);
+        return new MergePage(events, Gap.joined(gaps), end, end != MergePage.End.UNREACHABLE);
     }
 
     /** Returns the page of a descending read, whose slices were added newest first. */
@@ -82,6 +82,6 @@ final class PageBuilder {
         Collections.reverse(events);
         List<Gap> falling = Gap.joined(gaps);
         Collections.reverse(falling);
-        return new MergePage(events, falling, end, complete && end != MergePage.End.AWAY);
+        return new MergePage(events, falling, end, complete && end != MergePage.End.UNREACHABLE);
     }
 }

@@ -21,7 +21,7 @@ import java.util.List;
  * event in the live view, and up to the frontier in the sealed view. The read is complete only if it has covered that range.
  */
 public final class RangeRead implements Reads.Scan {
-    private static final int KEPT_DEPTH_MAX = 1_000;
+    private static final int CACHED_DEPTH_MAX = 1_000;
 
     private final StreamSource source;
     private final PagedRead read;
@@ -35,13 +35,13 @@ public final class RangeRead implements Reads.Scan {
      * False if the range may have events that were invisible at the read's start: Redis was unreachable, an adopted
      * stream was still catching up, or another owner may have appended.
      */
-    private final boolean known;
+    private final boolean seesWholeRange;
 
     /**
      * Distance from the stream's end, in events, up to which pages are cached in memory. It is limited to the depth of
      * earlier reads, because a read of old history is rarely repeated.
      */
-    private final int keptDepth;
+    private final int cachedDepth;
 
     private long limit;
 
@@ -51,15 +51,15 @@ public final class RangeRead implements Reads.Scan {
             Position cursorMax,
             ReadRequest request,
             boolean empty,
-            boolean known) {
+            boolean seesWholeRange) {
         this.source = source;
         this.read = read;
         this.cursorMax = cursorMax;
         limit = request.limit();
         descending = request.descending();
         this.empty = empty;
-        this.known = known;
-        keptDepth = Math.min(KEPT_DEPTH_MAX, source.stream().readDepth());
+        this.seesWholeRange = seesWholeRange;
+        cachedDepth = Math.min(CACHED_DEPTH_MAX, source.stream().readDepth());
     }
 
     /**
@@ -83,7 +83,7 @@ public final class RangeRead implements Reads.Scan {
      *
      * @throws Problem bad request, with a substitute cursor that has only the first floor of each stripe
      */
-    public static void checkFloors(StreamSource source, ReaderPlace place) {
+    public static void checkFloors(StreamSource source, ReaderPosition place) {
         int stripes = source.stream().stripes();
         if (stripes > 1 && place.floors().size() == 2 * stripes) {
             Cursor instead = new Cursor(
@@ -104,7 +104,7 @@ public final class RangeRead implements Reads.Scan {
         ReadRange.Start start = earliest ? ReadRange.Start.EARLIEST : ReadRange.Start.TIME;
         ReadRequest request =
                 new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
-        return start(source, request, new ReadRange(ReaderPlace.at(range.after()), range.through(), start));
+        return start(source, request, new ReadRange(ReaderPosition.at(range.after()), range.through(), start));
     }
 
     /** Starts a read of the archived events after a position, without opening the stream. */
@@ -114,7 +114,7 @@ public final class RangeRead implements Reads.Scan {
                 source,
                 source.snapshot(),
                 request,
-                new ReadRange(ReaderPlace.at(after), source.watermark(), ReadRange.Start.TIME));
+                new ReadRange(ReaderPosition.at(after), source.watermark(), ReadRange.Start.TIME));
     }
 
     private static Future<Reads.Scan> start(StreamSource source, ReadRequest request, ReadRange range) {
@@ -164,7 +164,7 @@ public final class RangeRead implements Reads.Scan {
         return source.liveState()
                 .transform(live -> Future.failedFuture(
                         live.failed() || !position.isAfter(live.result().lastGenerated())
-                                ? source.away()
+                                ? source.unreachable()
                                 : ahead(source, snapshot)));
     }
 
@@ -243,33 +243,34 @@ public final class RangeRead implements Reads.Scan {
         if (empty || limit == 0) {
             return Future.succeededFuture(page(new MergePage(List.of(), List.of(), MergePage.End.MORE, true)));
         }
-        return read.next((int) Math.min(eventsMax, limit), bytesMax).map(page -> page(known ? page : unproven(page)));
+        return read.next((int) Math.min(eventsMax, limit), bytesMax)
+                .map(page -> page(seesWholeRange ? page : markIncomplete(page)));
     }
 
     /**
      * Marks a page as incomplete, for a range whose newest events may be invisible. That concerns the last page of a
      * rising read, and every page of a falling one.
      */
-    private MergePage unproven(MergePage page) {
+    private MergePage markIncomplete(MergePage page) {
         if (descending) {
             return new MergePage(page.events(), page.gaps(), page.end(), false);
         }
         return page.end() == MergePage.End.MORE
                 ? page
-                : new MergePage(page.events(), page.gaps(), MergePage.End.AWAY, false);
+                : new MergePage(page.events(), page.gaps(), MergePage.End.UNREACHABLE, false);
     }
 
     private ReadPage page(MergePage page) {
         VisibleEvents visible = VisibleEvents.of(source, page.events(), page.gaps(), descending);
         limit -= Slice.count(visible.events());
-        source.noteRange(page.events(), keptDepth);
+        source.recordRangeDepth(page.events(), cachedDepth);
         boolean bounded = empty || page.end() == MergePage.End.REACHED;
-        boolean end = bounded || limit == 0 || page.end() == MergePage.End.AWAY;
+        boolean end = bounded || limit == 0 || page.end() == MergePage.End.UNREACHABLE;
         boolean complete =
                 page.complete() && (!bounded || empty || source.stream().isOurs());
         List<Gap> gaps = visible.gaps().isEmpty()
                 ? visible.gaps()
-                : visible.gaps().stream().filter(this::hasRoom).toList();
+                : visible.gaps().stream().filter(this::canHoldEvents).toList();
         return new ReadPage(
                 visible.events(), gaps, read.cursor(cursorMax), end, bounded, complete, source.takeSkipped());
     }
@@ -279,7 +280,7 @@ public final class RangeRead implements Reads.Scan {
      * millisecond. A cursor can't name such positions, so they can be left over from a gap that the reader has already
      * passed.
      */
-    private boolean hasRoom(Gap gap) {
+    private boolean canHoldEvents(Gap gap) {
         return source.generation().isAdopted()
                 || gap.events() > 0
                 || (gap.to().isAfter(EventId.BEGINNING)

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param through inclusive; {@link Position#MAX} for the tail
  * @param start the kind of start
  */
-public record ReadRange(ReaderPlace place, Position through, Start start) {
+public record ReadRange(ReaderPosition place, Position through, Start start) {
     /** The kinds of start of a range. */
     enum Start {
         /** The earliest event of the stream. */
@@ -50,14 +50,14 @@ public record ReadRange(ReaderPlace place, Position through, Start start) {
         Position through = Position.min(
                 end == null ? Position.MAX : end.previous(), toMs == null ? Position.MAX : Position.before(toMs));
         if (cursor != null && (time == null || !cursor.position().isBefore(time))) {
-            return new ReadRange(ReaderPlace.at(cursor), through, Start.CURSOR);
+            return new ReadRange(ReaderPosition.at(cursor), through, Start.CURSOR);
         }
         return time == null
-                ? new ReadRange(ReaderPlace.at(Position.ZERO), through, Start.EARLIEST)
+                ? new ReadRange(ReaderPosition.at(Position.ZERO), through, Start.EARLIEST)
                 : new ReadRange(
                         cursor == null
-                                ? ReaderPlace.at(time)
-                                : ReaderPlace.at(cursor).moved(time),
+                                ? ReaderPosition.at(time)
+                                : ReaderPosition.at(cursor).moved(time),
                         through,
                         Start.TIME);
     }

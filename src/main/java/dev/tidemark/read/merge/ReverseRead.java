@@ -6,8 +6,8 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.LiveLogException;
-import dev.tidemark.livelog.PageWalk;
-import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.livelog.PageCollector;
+import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
@@ -30,7 +30,7 @@ public final class ReverseRead implements PagedRead {
     private Position before;
 
     /** The lowest event that was returned; at first the upper bound. */
-    private Position given = Position.MAX;
+    private Position lowestReturned = Position.MAX;
 
     private boolean started;
     private boolean complete = true;
@@ -82,7 +82,7 @@ public final class ReverseRead implements PagedRead {
             started = true;
             Position end = snapshot.isOpen() ? snapshot.end() : watermark;
             before = Position.min(before, end.next());
-            given = before;
+            lowestReturned = before;
         }
         if (before.previous().compareTo(after) <= 0) {
             return bottom(page);
@@ -103,7 +103,7 @@ public final class ReverseRead implements PagedRead {
             if (found.succeeded()) {
                 return readUp(page, found.result());
             }
-            return found.cause() instanceof LiveLogException ? away(page) : Future.failedFuture(found.cause());
+            return found.cause() instanceof LiveLogException ? unreachable(page) : Future.failedFuture(found.cause());
         });
     }
 
@@ -113,7 +113,7 @@ public final class ReverseRead implements PagedRead {
                 return fill(page);
             }
             if (started) {
-                return away(page);
+                return unreachable(page);
             }
             complete = false;
             before = Position.min(before, source.watermark().next());
@@ -121,8 +121,8 @@ public final class ReverseRead implements PagedRead {
         });
     }
 
-    private Future<MergePage> away(PageBuilder page) {
-        return Future.succeededFuture(page.falling(MergePage.End.AWAY, false));
+    private Future<MergePage> unreachable(PageBuilder page) {
+        return Future.succeededFuture(page.falling(MergePage.End.UNREACHABLE, false));
     }
 
     // ---- above the archive
@@ -149,7 +149,7 @@ public final class ReverseRead implements PagedRead {
             long bytes = 0;
             for (int i = 0; i < events.size(); i++) {
                 bytes += events.get(i).bytes;
-                if (i + 1 == count || bytes >= Math.min(page.bytesRoom(), PageWalk.PAGE_BYTES)) {
+                if (i + 1 == count || bytes >= Math.min(page.bytesRoom(), PageCollector.PAGE_BYTES)) {
                     eventBytes = Math.max(1, bytes / (i + 1));
                     return events.get(i).id.previous();
                 }
@@ -180,7 +180,7 @@ public final class ReverseRead implements PagedRead {
     }
 
     private Future<MergePage> readUp(PageBuilder page, Position start) {
-        MergeRead up = new MergeRead(source, ReaderPlace.at(start), false, before.previous());
+        MergeRead up = new MergeRead(source, ReaderPosition.at(start), false, before.previous());
         long bytesMax = 2 * Math.min(Math.max(page.bytesRoom(), LiveLogRead.EVENT_BYTES_GUESSED), Integer.MAX_VALUE);
         return up.next(Integer.MAX_VALUE, bytesMax).compose(found -> {
             if (found.end() == MergePage.End.MORE && Slice.jsonBytes(found.events()) >= bytesMax) {
@@ -188,7 +188,7 @@ public final class ReverseRead implements PagedRead {
                 return readUp(page, nth(found.events(), found.count()));
             }
             if (found.end() != MergePage.End.REACHED) {
-                return away(page);
+                return unreachable(page);
             }
             int surplus = found.count() - page.eventsRoom();
             if (surplus > 0) {
@@ -197,7 +197,8 @@ public final class ReverseRead implements PagedRead {
             }
             page.announce(found.gaps());
             page.addReversed(found.events());
-            given = found.events().isEmpty() ? before : found.events().get(0).first();
+            lowestReturned =
+                    found.events().isEmpty() ? before : found.events().get(0).first();
             before = start.next();
             return fill(page);
         });
@@ -219,7 +220,7 @@ public final class ReverseRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         if (!before.previous().isAfter(source.horizon())) {
-            given = before;
+            lowestReturned = before;
             before = after.next();
             return bottom(page);
         }
@@ -227,12 +228,12 @@ public final class ReverseRead implements PagedRead {
         long skippedBefore = source.skippedBytes();
         return source.archivedReverse(before, from.next(), page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
-                    given = lowestOf(archived);
-                    if (archived.more() && !given.isBefore(before)) {
+                    lowestReturned = lowestOf(archived);
+                    if (archived.more() && !lowestReturned.isBefore(before)) {
                         return Future.failedFuture(MergeRead.noProgress(before));
                     }
-                    Position next = archived.more() ? given : after.next();
-                    source.gave(Place.ARCHIVE, archived.events().count());
+                    Position next = archived.more() ? lowestReturned : after.next();
+                    source.countRead(Origin.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
                     page.announce(source.gaps(Position.max(next.previous(), from), before.previous(), archived.gaps()));
                     page.add(archived.events().slice());
@@ -250,7 +251,7 @@ public final class ReverseRead implements PagedRead {
     private Future<MergePage> bottom(PageBuilder page) {
         if (!bottomDone) {
             Position expected = toEarliest ? Position.max(after, source.prunedThrough()) : after;
-            page.announce(source.removed(expected, given.previous()));
+            page.announce(source.removed(expected, lowestReturned.previous()));
         }
         bottomDone = true;
         return Future.succeededFuture(page.falling(MergePage.End.REACHED, complete));

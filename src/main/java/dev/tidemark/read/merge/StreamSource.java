@@ -20,9 +20,9 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogPage;
 import dev.tidemark.livelog.LiveLogReader;
 import dev.tidemark.livelog.LiveLogState;
-import dev.tidemark.livelog.PageWalk;
-import dev.tidemark.read.ReadFigures;
-import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.livelog.PageCollector;
+import dev.tidemark.read.ReadMetrics;
+import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.read.ReadProblems;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
@@ -56,7 +56,7 @@ public class StreamSource {
     private final Workers workers;
     private final Workers farWorkers;
 
-    private @Nullable ReadFigures figures;
+    private @Nullable ReadMetrics metrics;
     private @Nullable Sieve sieve;
     private @Nullable StripeTails keepers;
     private @Nullable LiveTail liveTail;
@@ -85,15 +85,15 @@ public class StreamSource {
      *
      * @param timer measures the time from now to the first events; null to leave that time unmeasured
      */
-    public void countIn(ReadFigures readFigures, @Nullable Clock timer) {
-        figures = readFigures;
+    public void countIn(ReadMetrics readFigures, @Nullable Clock timer) {
+        metrics = readFigures;
         if (timer != null) {
             clock = timer;
             requestedNs = timer.monotonicNs();
         }
     }
 
-    public void drawOn(ClientMemory budget) {
+    public void setBudget(ClientMemory budget) {
         memory = budget;
     }
 
@@ -104,7 +104,7 @@ public class StreamSource {
      * @param live reads short tails from the live log
      * @param shared the cache of loss indexes
      */
-    public void keepWith(StripeTails tails, LiveTail live, OverhangingLosses.Indexes shared) {
+    public void setCaches(StripeTails tails, LiveTail live, OverhangingLosses.Indexes shared) {
         indexes = shared;
         keepers = tails;
         liveTail = live;
@@ -114,10 +114,10 @@ public class StreamSource {
         return indexes == null ? new OverhangingLosses.Indexes() : indexes;
     }
 
-    /** See {@link StripeTails#found}. */
+    /** See {@link StripeTails#cacheTail}. */
     void keep(List<Slice> events) {
         if (keepers != null) {
-            keepers.found(stream, events);
+            keepers.cacheTail(stream, events);
         }
     }
 
@@ -131,14 +131,14 @@ public class StreamSource {
      * depth at the stream, so that memory keeps enough events for a reader that falls further behind.
      */
     @CanIgnoreReturnValue
-    long noteDepth(List<Slice> page) {
+    long recordDepth(List<Slice> page) {
         if (page.isEmpty() || stream.stripes() > 1) {
             return 0;
         }
         Slice first = page.get(0);
         long depth = stream.snapshot(0).lastOrdinal() - first.chunk().ordinal(first.from()) + 1;
         if (depth > 0 && depth <= stream.settings().tailCapacity()) {
-            stream.isReadTo(2 * (int) depth);
+            stream.recordReadDepth(2 * (int) depth);
         }
         return depth;
     }
@@ -147,8 +147,8 @@ public class StreamSource {
      * Records the depth of a range's page. Caches the page in memory if it adjoins the events there, and is no deeper
      * than {@code keptDepth}.
      */
-    void noteRange(List<Slice> page, int keptDepth) {
-        long depth = noteDepth(page);
+    void recordRangeDepth(List<Slice> page, int keptDepth) {
+        long depth = recordDepth(page);
         if (depth > 0 && depth <= keptDepth) {
             StripeSnapshot held = stream.snapshot(0);
             Slice last = page.get(page.size() - 1);
@@ -169,7 +169,7 @@ public class StreamSource {
     }
 
     /** See {@link Lease#need}. */
-    void need(long bytes) {
+    void reserve(long bytes) {
         if (collected != null) {
             collected.need(bytes);
         }
@@ -193,7 +193,7 @@ public class StreamSource {
      * Records that this adopted stream's key has entries that weren't read yet. A range that reaches them is
      * incomplete.
      */
-    public void catchesUp() {
+    public void markCatchingUp() {
         catchingUp = true;
     }
 
@@ -202,12 +202,12 @@ public class StreamSource {
     }
 
     /** Counts events that the reader gets from {@code place} in the metrics. */
-    void gave(Place place, int events) {
-        ReadFigures counted = figures;
+    void countRead(Origin place, int events) {
+        ReadMetrics counted = metrics;
         if (counted == null || events == 0) {
             return;
         }
-        counted.gave(place, events);
+        counted.countRead(place, events);
         if (requestedNs != 0) {
             counted.first(place, clock.monotonicNs() - requestedNs);
             requestedNs = 0;
@@ -288,7 +288,7 @@ public class StreamSource {
                 "the key of stream '" + stream.name() + "' was written anew; connect again to go on there");
     }
 
-    public Problem away() {
+    public Problem unreachable() {
         return new Problem(
                 Problem.Kind.UNAVAILABLE,
                 "the live log of '" + stream.name()
@@ -345,7 +345,7 @@ public class StreamSource {
 
     /** See {@link ArchiveReader#eventsThrough}. */
     public Future<Long> eventsThrough(Position event) {
-        return on(archive.isFar(event.previous()), () -> archive.eventsThrough(event));
+        return on(archive.isRemote(event.previous()), () -> archive.eventsThrough(event));
     }
 
     /** Returns the ranges that are gone with the archive's oldest files or up to the horizon, cut to two positions. */
@@ -403,21 +403,21 @@ public class StreamSource {
 
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {
         return page(
-                archive.isFar(after),
+                archive.isRemote(after),
                 memory.eventsBytes(eventsMax, bytesMax),
                 () -> archive.read(after, through, eventsMax, toInt(bytesMax), sieve));
     }
 
     Future<ArchivePage> archivedReverse(Position before, Position from, int eventsMax, long bytesMax) {
         return page(
-                archive.isFar(before, from),
+                archive.isRemote(before, from),
                 memory.eventsBytes(eventsMax, bytesMax),
                 () -> archive.readReverse(before, from, eventsMax, toInt(bytesMax), sieve));
     }
 
     /** Runs work that reads one page of a {@link LossIndex} above a position. */
     <T> Future<T> onIndexPage(Position after, Callable<T> read) {
-        return page(archive.isFar(after), memory.eventsBytes(LossIndex.PAGE_EVENTS, LossIndex.PAGE_BYTES), read);
+        return page(archive.isRemote(after), memory.eventsBytes(LossIndex.PAGE_EVENTS, LossIndex.PAGE_BYTES), read);
     }
 
     private <T> Future<T> page(boolean far, long bytes, Callable<T> read) {
@@ -435,7 +435,7 @@ public class StreamSource {
 
     private Future<LiveLogPage> livePage(int count, Supplier<Future<LiveLogPage>> read) {
         return memory.liveLog.read(
-                memory.eventsBytes(count, PageWalk.PAGE_BYTES),
+                memory.eventsBytes(count, PageCollector.PAGE_BYTES),
                 read,
                 () -> new LiveLogException(LiveLogException.Kind.NOT_SENT, "Redis doesn't respond to earlier reads"));
     }
@@ -453,7 +453,7 @@ public class StreamSource {
      * The error while lost archive files are folded again. Until that is done, the live log can replace the archive
      * only if its entries are in id order.
      */
-    Problem mending() {
+    Problem refoldProblem() {
         return new Problem(
                 Problem.Kind.UNAVAILABLE,
                 "files of the archive of '" + stream.name() + "' were lost; what they held is folded again first");

@@ -7,7 +7,7 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.read.ReadFigures.Place;
+import dev.tidemark.read.ReadMetrics.Origin;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.StreamSnapshot;
@@ -34,7 +34,7 @@ public final class TailRead {
      * @param provisional the events above the frontier, each in a slice of its own; empty in the sealed view
      * @param end the position of a reader that has all of them
      */
-    record Cut(List<Slice> settled, List<Slice> provisional, ReaderPlace end, Position floor) {}
+    record InMemory(List<Slice> settled, List<Slice> provisional, ReaderPosition end, Position floor) {}
 
     /** Reads the newest min(n, available) events. If some of them can't be read, the result is incomplete. */
     public static Future<TailAnswer> read(StreamSource source, int n, View view, long bytesMax) {
@@ -43,7 +43,7 @@ public final class TailRead {
         }
         StreamSnapshot snapshot = source.snapshot();
         if (snapshot.isOpen()) {
-            return answer(source, snapshot, cut(source, snapshot, n, view), n, bytesMax, true);
+            return toTail(source, snapshot, inMemory(source, snapshot, n, view), n, bytesMax, true);
         }
         return source.open()
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
@@ -62,15 +62,15 @@ public final class TailRead {
                 .map(deep -> fitted(source, deep.events(), false, cursor, bytesMax));
     }
 
-    private static Cut cut(StreamSource source, StreamSnapshot snapshot, int n, View view) {
+    private static InMemory inMemory(StreamSource source, StreamSnapshot snapshot, int n, View view) {
         List<Slice> provisional = view == View.SEALED ? List.of() : snapshot.provisional();
         int taken = Math.min(n, provisional.size());
-        return new Cut(
+        return new InMemory(
                 // Leave out events that retention has removed from the archive, although memory still has them.
                 Slice.after(
                         snapshot.newest(n - taken), source.earliestArchived().previous()),
                 provisional.subList(provisional.size() - taken, provisional.size()),
-                new ReaderPlace(snapshot.end(), provisional.isEmpty() ? List.of() : snapshot.arrived()),
+                new ReaderPosition(snapshot.end(), provisional.isEmpty() ? List.of() : snapshot.arrived()),
                 snapshot.floor());
     }
 
@@ -79,18 +79,18 @@ public final class TailRead {
      *
      * @param complete false if the cut may already lack events
      */
-    static Future<TailAnswer> answer(
-            StreamSource source, StreamSnapshot snapshot, Cut cut, int n, long bytesMax, boolean complete) {
+    static Future<TailAnswer> toTail(
+            StreamSource source, StreamSnapshot snapshot, InMemory cut, int n, long bytesMax, boolean complete) {
         List<Slice> events = cut.settled;
         if (!cut.provisional.isEmpty()) {
             long copiedBytes = Slice.jsonBytes(cut.provisional);
-            source.need(copiedBytes > TailAnswer.SMALL_BYTES_MAX ? copiedBytes : 0);
+            source.reserve(copiedBytes > TailAnswer.SMALL_BYTES_MAX ? copiedBytes : 0);
             events = new ArrayList<>(cut.settled);
             events.addAll(cut.end.marked(source.generation(), cut.provisional));
         }
         Cursor cursor = cut.end.cursor(source.generation());
         int held = Slice.count(events);
-        source.gave(Place.MEMORY, held);
+        source.countRead(Origin.MEMORY, held);
         int missing = n - held;
         // If memory's floor is above the frontier, the events between them are neither among the final nor the
         // provisional ones.
@@ -112,7 +112,7 @@ public final class TailRead {
                         bytesMax));
     }
 
-    private static Future<Deep> below(
+    private static Future<WithOlder> below(
             StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         return source.liveTail(before.previous(), wanted).compose(older -> {
             if (older.isEmpty()) {
@@ -124,14 +124,14 @@ public final class TailRead {
                         bytesRoom,
                         complete);
             }
-            source.gave(Place.LIVE, Slice.count(older));
+            source.countRead(Origin.LIVE, Slice.count(older));
             return Future.succeededFuture(
-                    new Deep(Stream.concat(older.stream(), newer.stream()).toList(), complete));
+                    new WithOlder(Stream.concat(older.stream(), newer.stream()).toList(), complete));
         });
     }
 
     /** True if the stream has no older events than those in the cut. */
-    private static boolean holdsAll(StreamSource source, Cut cut) {
+    private static boolean holdsAll(StreamSource source, InMemory cut) {
         return !cut.floor.isAfter(source.horizon())
                 || (!cut.settled.isEmpty()
                         && cut.settled.get(0).first().equals(source.earliestArchived())
@@ -150,14 +150,14 @@ public final class TailRead {
     }
 
     /** The newest events, including those found below memory. */
-    record Deep(List<Slice> events, boolean complete) {}
+    record WithOlder(List<Slice> events, boolean complete) {}
 
-    static Future<Deep> further(
+    static Future<WithOlder> further(
             StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {
-            return Future.succeededFuture(new Deep(newer, false));
+            return Future.succeededFuture(new WithOlder(newer, false));
         }
-        source.need(Pinned.bytes(newer) + source.memory().pageBytes(PAGE_BYTES));
+        source.reserve(Pinned.bytes(newer) + source.memory().pageBytes(PAGE_BYTES));
         return read.next(wanted, Math.min(bytesRoom, PAGE_BYTES))
                 .compose(page -> {
                     // Retention may overtake the read. The tail then begins after the expired events, so that it has no
@@ -172,13 +172,13 @@ public final class TailRead {
                     boolean whole = complete && page.complete() && isWhole(page.gaps());
                     int missing = wanted - page.count();
                     if (missing == 0 || page.end() != MergePage.End.MORE || expired.isAfter(Position.ZERO)) {
-                        return Future.succeededFuture(new Deep(events, whole));
+                        return Future.succeededFuture(new WithOlder(events, whole));
                     }
                     return further(source, read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
                 })
                 .recover(failure -> newer.isEmpty() || !isOfStorage(failure)
                         ? Future.failedFuture(failure)
-                        : Future.succeededFuture(new Deep(newer, false)));
+                        : Future.succeededFuture(new WithOlder(newer, false)));
     }
 
     private static boolean isWhole(List<Gap> gaps) {
@@ -195,7 +195,7 @@ public final class TailRead {
         List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
         List<Slice> fitting = fitting(events, bytesMax);
         if (spannedBytes(fitting) > TailAnswer.SMALL_BYTES_MAX) {
-            source.need(Pinned.bytes(fitting));
+            source.reserve(Pinned.bytes(fitting));
         }
         return new TailAnswer(source.stream().id(), fitting, complete && fitting == events, 0, cursor);
     }

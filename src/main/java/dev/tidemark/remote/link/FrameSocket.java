@@ -1,6 +1,6 @@
 package dev.tidemark.remote.link;
 
-import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkMetrics;
 import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.wire.FrameReader;
 import dev.tidemark.remote.wire.WireOut;
@@ -19,7 +19,7 @@ final class FrameSocket {
     private static final int PIECE_BYTES = 128 << 10;
 
     private final LinkSocket socket;
-    private final LinkFigures figures;
+    private final LinkMetrics metrics;
     private final Queue<WireOut> waiting = new ArrayDeque<>();
 
     /** Bytes of the first waiting frame that are written already. */
@@ -27,9 +27,9 @@ final class FrameSocket {
 
     private long waitingBytes;
 
-    FrameSocket(LinkSocket socket, LinkFigures figures) {
+    FrameSocket(LinkSocket socket, LinkMetrics metrics) {
         this.socket = socket;
-        this.figures = figures;
+        this.metrics = metrics;
     }
 
     /** @param drained called when the socket has taken output that had to wait */
@@ -91,7 +91,7 @@ final class FrameSocket {
                 }
             }
             waitingBytes -= size;
-            figures.sentBytes.add(size);
+            metrics.sentBytes.add(size);
             socket.write(piece);
         }
     }

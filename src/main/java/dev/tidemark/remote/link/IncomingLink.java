@@ -1,7 +1,7 @@
 package dev.tidemark.remote.link;
 
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkMetrics;
 import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.remote.wire.Frames;
@@ -41,15 +41,15 @@ public final class IncomingLink {
     private final Lease unsent;
     private int running;
     private boolean paused;
-    private boolean turnIsDue;
+    private boolean isBatchScheduled;
 
-    /** @param shards runs a call, on this context; fails with {@link ServedShard#AWAY} if the shard isn't here */
+    /** @param shards runs a call, on this context; fails with {@link ServedShard#NOT_HERE} if the shard isn't here */
     public IncomingLink(
             Context context,
             LinkSocket socket,
             Operations operations,
             Function<Frames.Call, Future<?>> shards,
-            LinkFigures figures,
+            LinkMetrics figures,
             ClientMemory memory) {
         this.memory = memory;
         unsent = memory.lease(MemoryUse.LINKS);
@@ -61,33 +61,33 @@ public final class IncomingLink {
 
     /** Serves calls until the connection ends, or {@code stop} completes. The result completes then. */
     public Future<Void> run(Future<?> stop) {
-        socket.start(Frames.CALL_BYTES_MAX, this::arrived, this::turnSoon, closed::tryComplete);
+        socket.start(Frames.CALL_BYTES_MAX, this::arrived, this::scheduleBatch, closed::tryComplete);
         stop.onComplete(stopped -> socket.cut());
         return unsent.until(closed.future());
     }
 
     private void arrived(byte[] frame) {
         calls.add(frame);
-        turnSoon();
+        scheduleBatch();
     }
 
-    private void turnSoon() {
-        if (!turnIsDue) {
-            turnIsDue = true;
-            context.runOnContext(later -> turn());
+    private void scheduleBatch() {
+        if (!isBatchScheduled) {
+            isBatchScheduled = true;
+            context.runOnContext(later -> serveBatch());
         }
     }
 
     /** Begins the calls that have arrived, then writes all responses that are ready together. */
-    private void turn() {
+    private void serveBatch() {
         while (!calls.isEmpty() && hasRoom()) {
             begin(calls.remove());
         }
-        turnIsDue = false;
+        isBatchScheduled = false;
         socket.flush();
         unsent.hold(socket.waitingBytes());
         if (!calls.isEmpty() && hasRoom()) {
-            turnSoon();
+            scheduleBatch();
         }
         if (paused == calls.isEmpty()) {
             paused = !paused;
@@ -120,15 +120,15 @@ public final class IncomingLink {
         shards.apply(call).onComplete(done -> {
             running--;
             if (socket.isOpen()) {
-                socket.add(answer(id, call, done));
-                turnSoon();
+                socket.add(responseFrame(id, call, done));
+                scheduleBatch();
             }
         });
     }
 
-    private WireOut answer(int id, Frames.Call call, AsyncResult<?> done) {
-        if (done.cause() instanceof ServedShard.Away) {
-            return Frames.away(id);
+    private WireOut responseFrame(int id, Frames.Call call, AsyncResult<?> done) {
+        if (done.cause() instanceof ServedShard.NotHere) {
+            return Frames.notHere(id);
         }
         // The other node has reserved room for the pages that it asks for, so only one that has stopped reading gets
         // here.

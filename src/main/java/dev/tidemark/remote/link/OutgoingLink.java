@@ -2,9 +2,9 @@ package dev.tidemark.remote.link;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.remote.Dialer;
-import dev.tidemark.remote.LinkFigures;
+import dev.tidemark.remote.LinkMetrics;
 import dev.tidemark.remote.LinkSocket;
-import dev.tidemark.remote.ShardPlaces;
+import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.wire.Frames;
 import dev.tidemark.remote.wire.WireOut;
 import dev.tidemark.runtime.Clock;
@@ -32,7 +32,7 @@ public final class OutgoingLink {
     /** Most bytes of calls that the other node hasn't taken. */
     private static final long WAITING_BYTES_MAX = 32 << 20;
 
-    private static final long LOOK_MS = 100;
+    private static final long CHECK_MS = 100;
 
     /** Silence after which the other node gets a ping. Long polls return sooner. */
     private static final long PING_NS = 10_000_000_000L;
@@ -42,12 +42,12 @@ public final class OutgoingLink {
 
     private final Context context;
     private final String url;
-    private final ShardPlaces places;
-    private final LinkFigures figures;
+    private final ShardLocations locations;
+    private final LinkMetrics metrics;
     private final Clock clock;
 
     /** The calls that each event loop has made since it last sent a batch. A list belongs to its thread. */
-    private final Map<EventExecutor, List<Call>> turns = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, List<Call>> batches = new ConcurrentHashMap<>();
 
     private volatile @Nullable Throwable broken;
 
@@ -64,11 +64,11 @@ public final class OutgoingLink {
     private record Call(WireOut frame, Promise<byte[]> answer) {}
 
     /** @param context in no deployment, because the link outlives the shard that needs it first */
-    public OutgoingLink(Context context, String url, ShardPlaces places, LinkFigures figures, Clock clock) {
+    public OutgoingLink(Context context, String url, ShardLocations locations, LinkMetrics metrics, Clock clock) {
         this.context = context;
         this.url = url;
-        this.places = places;
-        this.figures = figures;
+        this.locations = locations;
+        this.metrics = metrics;
         this.clock = clock;
     }
 
@@ -100,7 +100,7 @@ public final class OutgoingLink {
             context.runOnContext(here -> send(List.of(call)));
             return call.answer.future();
         }
-        List<Call> turn = turns.computeIfAbsent(caller.nettyEventLoop(), loop -> new ArrayList<>());
+        List<Call> turn = batches.computeIfAbsent(caller.nettyEventLoop(), loop -> new ArrayList<>());
         turn.add(call);
         if (turn.size() == 1) {
             caller.nettyEventLoop().execute(() -> {
@@ -139,13 +139,13 @@ public final class OutgoingLink {
             return;
         }
         if (open.isEmpty()) {
-            heard();
+            resetSilence();
         }
         do {
             lastId = lastId == Integer.MAX_VALUE ? 1 : lastId + 1;
         } while (open.putIfAbsent(lastId, call.answer) != null);
         Frames.identify(call.frame, lastId);
-        figures.calls.increment();
+        metrics.calls.increment();
         if (socket == null) {
             early.add(call.frame);
             earlyBytes += call.frame.length();
@@ -160,7 +160,7 @@ public final class OutgoingLink {
                     "the node " + url + " can't be reached (" + dialed.cause().getMessage() + ")"));
             return;
         }
-        FrameSocket made = new FrameSocket(dialed.result(), figures);
+        FrameSocket made = new FrameSocket(dialed.result(), metrics);
         if (isBroken()) {
             made.cut();
             return;
@@ -169,22 +169,22 @@ public final class OutgoingLink {
         early.forEach(made::add);
         early.clear();
         made.start(
-                Frames.ANSWER_BYTES_MAX,
-                this::answered,
+                Frames.RESPONSE_BYTES_MAX,
+                this::onResponse,
                 () -> {},
                 () -> broke(new LinkBroken("the link to the node " + url + " broke")));
         made.flush();
     }
 
-    private void answered(byte[] frame) {
-        heard();
+    private void onResponse(byte[] frame) {
+        resetSilence();
         Promise<byte[]> answer = open.remove(Frames.id(frame));
         if (answer != null) {
             answer.complete(frame);
         }
     }
 
-    private void heard() {
+    private void resetSilence() {
         heardNs = clock.monotonicNs();
         pinged = false;
     }
@@ -193,15 +193,15 @@ public final class OutgoingLink {
     private void watch() {
         watching = !open.isEmpty();
         if (watching) {
-            context.owner().setTimer(LOOK_MS, timer -> {
-                look(clock.monotonicNs() - heardNs);
+            context.owner().setTimer(CHECK_MS, timer -> {
+                checkLiveness(clock.monotonicNs() - heardNs);
                 watch();
             });
         }
     }
 
-    private void look(long silentNs) {
-        if (places.isDead(url)) {
+    private void checkLiveness(long silentNs) {
+        if (locations.isDead(url)) {
             broke(new LinkBroken("the node " + url + " is dead"));
         } else if (silentNs >= SILENT_NS_MAX) {
             broke(new LinkBroken("the node " + url + " doesn't answer"));

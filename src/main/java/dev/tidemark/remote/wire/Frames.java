@@ -24,7 +24,7 @@ public final class Frames {
     /**
      * Largest response. Has room for the largest event, even if its JSON needs six bytes for each byte of the payload.
      */
-    public static final int ANSWER_BYTES_MAX = 192 << 20;
+    public static final int RESPONSE_BYTES_MAX = 192 << 20;
 
     /** Bytes of id and kind. */
     static final int HEAD_BYTES = 5;
@@ -32,7 +32,7 @@ public final class Frames {
     private static final int CALL = 'C';
     private static final int RESULT = 'R';
     private static final int FAILURE = 'F';
-    private static final int AWAY = 'A';
+    private static final int NOT_HERE = 'A';
     private static final int PING = 'P';
 
     private Frames() {}
@@ -74,19 +74,19 @@ public final class Frames {
 
     /** @throws Problem if it is too large */
     public static WireOut result(int id, Operation operation, @Nullable Object value) {
-        WireOut out = begin(id, RESULT, ANSWER_BYTES_MAX);
+        WireOut out = begin(id, RESULT, RESPONSE_BYTES_MAX);
         operation.result.write(out, value);
         return end(out);
     }
 
     public static WireOut failure(int id, Problem problem) {
-        WireOut out = begin(id, FAILURE, ANSWER_BYTES_MAX);
+        WireOut out = begin(id, FAILURE, RESPONSE_BYTES_MAX);
         PlainValues.writeProblem(out, problem);
         return end(out);
     }
 
-    public static WireOut away(int id) {
-        return end(begin(id, AWAY, CALL_BYTES_MAX));
+    public static WireOut notHere(int id) {
+        return end(begin(id, NOT_HERE, CALL_BYTES_MAX));
     }
 
     /** A ping. Its id is 0, which no call has. */
@@ -102,8 +102,8 @@ public final class Frames {
         return frame[Integer.BYTES] == PING;
     }
 
-    public static boolean isAway(byte[] frame) {
-        return frame[Integer.BYTES] == AWAY;
+    public static boolean isNotHere(byte[] frame) {
+        return frame[Integer.BYTES] == NOT_HERE;
     }
 
     /** @throws Problem if the frame is no call that this version knows */

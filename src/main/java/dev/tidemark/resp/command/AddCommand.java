@@ -8,8 +8,8 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.ReadyEvents;
-import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.connection.Client;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.connection.RespConnection;
 import dev.tidemark.resp.connection.Transaction;
 import dev.tidemark.resp.protocol.ErrorReply;
@@ -29,18 +29,19 @@ import org.jspecify.annotations.Nullable;
  * {@code XADD key [NOMKSTREAM] [MAXLEN …] id field value …}, for all requests of a pipeline or a transaction. Those with {@code *} are one append. An entry
  * with an id from the client is an import, and is appended alone. So is an entry with {@code IDMP}.
  */
-final class AddCommand {
+public final class AddCommand {
     /** Most tries of {@code ms-*}, between which other clients may take the next id. */
     private static final int TRIES_MAX = 20;
 
-    private final Answer answer;
+    private final Reply answer;
     private final CommandPorts ports;
-    private final Writing writing;
+    private final WritePorts writing;
     private final StreamName name;
     private final List<Addition> additions;
     private final Promise<Void> done = Promise.promise();
 
-    private AddCommand(Answer answer, CommandPorts ports, Writing writing, StreamName name, List<Addition> additions) {
+    private AddCommand(
+            Reply answer, CommandPorts ports, WritePorts writing, StreamName name, List<Addition> additions) {
         this.answer = answer;
         this.ports = ports;
         this.writing = writing;
@@ -48,7 +49,7 @@ final class AddCommand {
         this.additions = additions;
     }
 
-    static Future<Void> run(Answer answer, CommandPorts ports, Writing writing) {
+    static Future<Void> run(Reply answer, CommandPorts ports, WritePorts writing) {
         Transaction transaction = answer.transaction();
         if (transaction == null) {
             return answer.with(
@@ -61,7 +62,8 @@ final class AddCommand {
     }
 
     /** Stores the entries of a transaction, unless that was tried already. */
-    static Future<Void> storeAllOf(Transaction transaction, Answer answer, CommandPorts ports, Writing writing) {
+    public static Future<Void> storeAllOf(
+            Transaction transaction, Reply answer, CommandPorts ports, WritePorts writing) {
         if (transaction.added != null || transaction.additions.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -102,7 +104,7 @@ final class AddCommand {
 
     /** Stores the entries of these requests. Completes when each request has its outcome. */
     private static Future<List<Addition>> store(
-            Answer answer, List<Request> requests, CommandPorts ports, Writing writing) {
+            Reply answer, List<Request> requests, CommandPorts ports, WritePorts writing) {
         List<Addition> additions = new ArrayList<>(requests.size());
         requests.forEach(request -> additions.add(new Addition(request, writing.limits())));
         StreamName name;
@@ -138,9 +140,8 @@ final class AddCommand {
             return;
         }
         int behind = next;
-        Future<Void> stored = Future.succeededFuture(batch)
-                .compose(this::withoutThoseThatFindNoStream)
-                .compose(rest -> append(rest, TRIES_MAX));
+        Future<Void> stored =
+                Future.succeededFuture(batch).compose(this::applyNoMkStream).compose(rest -> append(rest, TRIES_MAX));
         answer.on(stored.transform(ended -> Future.succeededFuture(ended)), done, ended -> {
             if (ended.failed()) {
                 fail(batch, ended.cause());
@@ -154,7 +155,7 @@ final class AddCommand {
     }
 
     /** Handles the leading additions with {@code NOMKSTREAM}, which get no id if the stream doesn't exist. Returns the additions to append. */
-    private Future<List<Addition>> withoutThoseThatFindNoStream(List<Addition> batch) {
+    private Future<List<Addition>> applyNoMkStream(List<Addition> batch) {
         int leading = (int) batch.stream().takeWhile(one -> !one.creates()).count();
         if (leading == 0 || leading == batch.size()) {
             return Future.succeededFuture(batch);
@@ -185,8 +186,8 @@ final class AddCommand {
                             return Future.succeededFuture();
                         },
                         failure -> {
-                            EventId last = lastIdTold(failure);
-                            return last != null && tries > 1 && first.movesBehind(last)
+                            EventId last = lastIdIn(failure);
+                            return last != null && tries > 1 && first.tryMoveAfter(last)
                                     ? append(batch, tries - 1)
                                     : Future.failedFuture(failure);
                         });
@@ -206,7 +207,7 @@ final class AddCommand {
         ports.refusals().appendFailed(failure);
         Addition first = batch.get(0);
         ErrorReply error = first.hasOwnId() && is(Problem.Kind.NONMONOTONIC, failure)
-                ? notImportable(Objects.requireNonNull(first.event().importId()), lastIdTold(failure))
+                ? notImportable(Objects.requireNonNull(first.event().importId()), lastIdIn(failure))
                 : error(failure);
         for (Addition addition : batch) {
             if (addition.isOpen() && !addition.creates() && Problem.isNotFound(failure)) {
@@ -222,7 +223,7 @@ final class AddCommand {
     }
 
     /** Returns the stream's last id, if the failure is the refusal of an imported id and names it; otherwise null. */
-    private static @Nullable EventId lastIdTold(Throwable failure) {
+    private static @Nullable EventId lastIdIn(Throwable failure) {
         return failure instanceof Problem problem && problem.fields().get("last") instanceof String last
                 ? EventId.parseOrNull(last)
                 : null;

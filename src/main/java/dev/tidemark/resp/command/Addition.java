@@ -104,7 +104,7 @@ final class Addition implements Consumer<ReplyWriter> {
     }
 
     /** For {@code ms-*}: moves to the id after the stream's last one. Returns false if that id isn't in the same millisecond. */
-    boolean movesBehind(EventId last) {
+    boolean tryMoveAfter(EventId last) {
         NewEvent before = event();
         Position next = last.position().next();
         if (!choosesSeq || Objects.requireNonNull(before.importId()).ms() != last.ms() || !EventId.fits(next)) {

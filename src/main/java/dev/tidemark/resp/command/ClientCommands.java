@@ -1,7 +1,7 @@
 package dev.tidemark.resp.command;
 
-import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.connection.Client;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
 
@@ -9,7 +9,7 @@ import dev.tidemark.resp.protocol.Request;
 final class ClientCommands {
     private ClientCommands() {}
 
-    static void ping(Answer answer) {
+    static void ping(Reply answer) {
         if (answer.request.count() > 2) {
             throw Command.wrongNumber("ping");
         }
@@ -20,21 +20,21 @@ final class ClientCommands {
         }
     }
 
-    static void echo(Answer answer) {
+    static void echo(Reply answer) {
         answer.out.bytes(answer.request.word(1));
     }
 
-    static void quit(Answer answer) {
+    static void quit(Reply answer) {
         answer.isLast = true;
         answer.out.word("OK");
     }
 
-    static void reset(Answer answer) {
+    static void reset(Reply answer) {
         answer.client.reset();
         answer.out.word("RESET");
     }
 
-    static void select(Answer answer) {
+    static void select(Reply answer) {
         if (answer.request.number(1) != 0) {
             throw ErrorReply.error("DB index is out of range: Tidemark has only database 0");
         }
@@ -42,7 +42,7 @@ final class ClientCommands {
     }
 
     /** {@code AUTH [user] token}. The user's name is ignored, because a token is enough. */
-    static void authenticate(Answer answer) {
+    static void authenticate(Reply answer) {
         Request request = answer.request;
         if (request.count() > 3) {
             throw ErrorReply.syntax();
@@ -52,7 +52,7 @@ final class ClientCommands {
     }
 
     /** {@code HELLO [version [AUTH user token] [SETNAME name]]}. */
-    static void hello(Answer answer) {
+    static void hello(Reply answer) {
         Request request = answer.request;
         Client client = answer.client;
         long version = client.protocol;
@@ -84,7 +84,7 @@ final class ClientCommands {
         greet(answer);
     }
 
-    private static void greet(Answer answer) {
+    private static void greet(Reply answer) {
         answer.out.map(7);
         answer.out.text("server").text("redis");
         answer.out.text("version").text(KeyCommands.REDIS_VERSION);
@@ -97,11 +97,11 @@ final class ClientCommands {
 
     // ---- CLIENT
 
-    static void id(Answer answer) {
+    static void id(Reply answer) {
         answer.out.number(answer.client.number);
     }
 
-    static void getName(Answer answer) {
+    static void getName(Reply answer) {
         if (answer.client.name.isEmpty()) {
             answer.out.none();
         } else {
@@ -109,7 +109,7 @@ final class ClientCommands {
         }
     }
 
-    static void setName(Answer answer) {
+    static void setName(Reply answer) {
         name(answer.client, answer.request.text(2));
         answer.out.word("OK");
     }
@@ -122,7 +122,7 @@ final class ClientCommands {
     }
 
     /** {@code CLIENT SETINFO attribute value}: name and version of the client's library. */
-    static void setInfo(Answer answer) {
+    static void setInfo(Reply answer) {
         String attribute = answer.request.name(2);
         if (!attribute.equals("lib-name") && !attribute.equals("lib-ver")) {
             throw ErrorReply.error("Unrecognized option '" + answer.request.text(2) + "'");

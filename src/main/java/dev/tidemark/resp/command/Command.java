@@ -1,6 +1,6 @@
 package dev.tidemark.resp.command;
 
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
@@ -21,13 +21,13 @@ import java.util.function.Function;
  * @param run handles a request; the reply has ended when the future completes
  * @param parts subcommands by their names; empty for most commands
  */
-record Command(
+public record Command(
         String name,
         int arity,
         String group,
         String summary,
         Keys keys,
-        Function<Answer, Future<Void>> run,
+        Function<Reply, Future<Void>> run,
         Map<String, Command> parts) {
     /** The indexes of the keys among a request's words. */
     record Keys(int first, int last, int step) {
@@ -39,7 +39,7 @@ record Command(
     }
 
     /** Wraps a command that replies at once. */
-    static Function<Answer, Future<Void>> now(Consumer<Answer> run) {
+    static Function<Reply, Future<Void>> now(Consumer<Reply> run) {
         return answer -> {
             run.accept(answer);
             return Future.succeededFuture();
@@ -47,11 +47,11 @@ record Command(
     }
 
     static Command of(
-            String name, int arity, String group, String summary, Keys keys, Function<Answer, Future<Void>> run) {
+            String name, int arity, String group, String summary, Keys keys, Function<Reply, Future<Void>> run) {
         return new Command(name, arity, group, summary, keys, run, new TreeMap<>());
     }
 
-    Command with(String part, int partArity, String about, Keys partKeys, Function<Answer, Future<Void>> action) {
+    Command with(String part, int partArity, String about, Keys partKeys, Function<Reply, Future<Void>> action) {
         parts.put(part, of(name + "|" + part, partArity, group, about, partKeys, action));
         return this;
     }
@@ -63,7 +63,7 @@ record Command(
     }
 
     /** The refusal of a subcommand's arguments. */
-    static ErrorReply wrongPart(Request request) {
+    public static ErrorReply wrongPart(Request request) {
         return ErrorReply.error("unknown subcommand or wrong number of arguments for '" + request.text(1) + "'. Try "
                 + request.text(0).toUpperCase(Locale.ROOT) + " HELP.");
     }

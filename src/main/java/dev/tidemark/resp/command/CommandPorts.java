@@ -5,7 +5,7 @@ import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Reads;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 public record CommandPorts(
         Reads reads,
         Keyspace keyspace,
-        @Nullable Writing writing,
+        @Nullable WritePorts writing,
         CommandOptions options,
-        PortNotices notices,
+        PortWarnings notices,
         TailWatch tails,
         ScanCursors cursors,
         AtomicInteger blocked,
@@ -39,13 +39,13 @@ public record CommandPorts(
         EventLoop loop,
         Clock clock) {
     /** True if a key names a stream that the client may read. */
-    Future<Boolean> exists(Answer answer, int word) {
+    Future<Boolean> exists(Reply answer, int word) {
         StreamName name = answer.client.stream(answer.request.word(word));
         return name == null ? Future.succeededFuture(false) : keyspace.names().has(name);
     }
 
     /** A page of the names that the client may read. */
-    Future<List<String>> names(Answer answer, String after, int limit) {
+    Future<List<String>> names(Reply answer, String after, int limit) {
         return keyspace.names().list(answer.client.readable(), after, limit);
     }
 
@@ -55,7 +55,7 @@ public record CommandPorts(
      * @return an action that ends the counting
      * @throws Problem if the client has too many subscriptions
      */
-    Runnable block(Answer answer) {
+    public Runnable block(Reply answer) {
         String client = answer.client.identity();
         limits.subscribe(client);
         answer.block();
@@ -67,12 +67,12 @@ public record CommandPorts(
         };
     }
 
-    static <T> Future<T> orIfAbsent(Future<T> read, T instead) {
+    public static <T> Future<T> orIfAbsent(Future<T> read, T instead) {
         return read.recover(failure ->
                 Problem.isNotFound(failure) ? Future.succeededFuture(instead) : Future.failedFuture(failure));
     }
 
-    Entries entries() {
+    public Entries entries() {
         return new Entries(reads, keyspace, options.skipsBlanks());
     }
 

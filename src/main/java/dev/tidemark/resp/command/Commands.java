@@ -3,7 +3,8 @@ package dev.tidemark.resp.command;
 import static dev.tidemark.resp.command.Command.now;
 
 import dev.tidemark.resp.command.Command.Keys;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.command.group.GroupViews;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.connection.Transaction;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
@@ -31,7 +32,7 @@ public final class Commands {
     private static final int QUOTED_CHARS_MAX = 128;
 
     private final Map<String, Command> table = new TreeMap<>();
-    private final @Nullable Writing writing;
+    private final @Nullable WritePorts writing;
     private final CommandOptions options;
 
     public Commands(CommandPorts ports) {
@@ -191,7 +192,7 @@ public final class Commands {
     // ---- running
 
     /** Runs a command. The reply has ended when the future completes. */
-    public Future<Void> run(Answer answer) {
+    public Future<Void> run(Reply answer) {
         Request request = answer.request;
         if (HTTP.contains(request.name(0))) {
             answer.isLast = true;
@@ -210,7 +211,7 @@ public final class Commands {
         return command.run().apply(answer);
     }
 
-    private void queue(Request request, Transaction open, Answer answer) {
+    private void queue(Request request, Transaction open, Reply answer) {
         try {
             if (writing != null) {
                 WriteCommands.checkQueued(request, open, writing.limits(), options);
@@ -252,24 +253,24 @@ public final class Commands {
         return shown.toString();
     }
 
-    static String cut(String text) {
+    public static String cut(String text) {
         return text.substring(0, Math.min(text.length(), QUOTED_CHARS_MAX));
     }
 
     /** The action of a command that needs a subcommand. The check of its arity normally refuses such a request first. */
-    static Future<Void> noPart(Answer answer) {
+    static Future<Void> noPart(Reply answer) {
         return Future.failedFuture(Command.wrongNumber(answer.request.name(0)));
     }
 
     // ---- COMMAND
 
-    private void describeAll(Answer answer) {
+    private void describeAll(Reply answer) {
         answer.out.array(table.size());
         table.values().forEach(command -> describe(command, answer.out));
     }
 
     /** {@code COMMAND INFO [name …]}. */
-    private void describe(Answer answer) {
+    private void describe(Reply answer) {
         if (answer.request.count() == 2) {
             describeAll(answer);
             return;
@@ -292,7 +293,7 @@ public final class Commands {
     }
 
     /** {@code COMMAND DOCS [name …]}, with which redis-cli completes what people type. */
-    private void explain(Answer answer) {
+    private void explain(Reply answer) {
         List<Command> wanted = new ArrayList<>();
         for (int i = 2; i < answer.request.count(); i++) {
             Command named = table.get(answer.request.name(i));

@@ -18,14 +18,14 @@ import java.util.stream.Stream;
  *
  * @param skipsBlanks true if a blank is a deleted entry, as with {@code resp.erased: skip}; false if all events are entries
  */
-record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
+public record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
 
-    Future<Reads.Scan> scan(StreamName name, PositionRange range) {
+    public Future<Reads.Scan> scan(StreamName name, PositionRange range) {
         return skipsBlanks ? ScanWithoutBlanks.of(reads, name, range) : reads.scan(name, range);
     }
 
     /** The ids of the deleted entries, also of those that retention has removed since. */
-    Future<NavigableSet<Position>> deleted(StreamName name) {
+    public Future<NavigableSet<Position>> deleted(StreamName name) {
         return skipsBlanks ? keyspace.blanks(name) : Future.succeededFuture(Collections.emptyNavigableSet());
     }
 
@@ -50,7 +50,7 @@ record Entries(Reads reads, Keyspace keyspace, boolean skipsBlanks) {
     }
 
     /** Moves the blanks of a claim's result to its gone entries. A node of release 0.4.0 delivers blanks, whatever the claim asks for. */
-    Claimed shown(Claimed claimed) {
+    public Claimed shown(Claimed claimed) {
         if (!skipsBlanks || claimed.events().stream().noneMatch(Entries::isBlank)) {
             return claimed;
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param ms unsigned
  * @param seq unsigned
  */
-record EntryId(long ms, long seq) {
+public record EntryId(long ms, long seq) {
     /** The greatest unsigned number. */
     private static final long MAX = -1L;
 
@@ -26,16 +26,16 @@ record EntryId(long ms, long seq) {
     private static final int PLAIN_DIGITS_MAX = 18;
 
     /** Parses an id, {@code -} or {@code +}. */
-    static EntryId orSign(byte[] word) {
+    public static EntryId orSign(byte[] word) {
         return parse(word, 0, true);
     }
 
     /** Parses the start of a range, and returns its first id. {@code (} before an id excludes that id. */
-    static EntryId rangeStart(byte[] word) {
+    public static EntryId rangeStart(byte[] word) {
         if (!isExclusive(word)) {
             return parse(word, 0, true);
         }
-        EntryId id = parse(behindBracket(word), 0, false);
+        EntryId id = parse(afterBracket(word), 0, false);
         if (id.equals(LAST)) {
             throw ErrorReply.error("invalid start ID for the interval");
         }
@@ -43,11 +43,11 @@ record EntryId(long ms, long seq) {
     }
 
     /** Parses the end of a range, and returns its last id. {@code (} before an id excludes that id. */
-    static EntryId rangeEnd(byte[] word) {
+    public static EntryId rangeEnd(byte[] word) {
         if (!isExclusive(word)) {
             return parse(word, MAX, true);
         }
-        EntryId id = parse(behindBracket(word), MAX, false);
+        EntryId id = parse(afterBracket(word), MAX, false);
         if (id.equals(FIRST)) {
             throw ErrorReply.error("invalid end ID for the interval");
         }
@@ -55,7 +55,7 @@ record EntryId(long ms, long seq) {
     }
 
     /** Parses an id, and refuses {@code -} and {@code +}. */
-    static EntryId exact(byte[] word) {
+    public static EntryId exact(byte[] word) {
         EntryId plain = plainOrNull(word);
         return plain == null ? parse(word, 0, false) : plain;
     }
@@ -84,7 +84,7 @@ record EntryId(long ms, long seq) {
         return word.length > 1 && word[0] == '(';
     }
 
-    private static byte[] behindBracket(byte[] word) {
+    private static byte[] afterBracket(byte[] word) {
         return java.util.Arrays.copyOfRange(word, 1, word.length);
     }
 
@@ -115,7 +115,7 @@ record EntryId(long ms, long seq) {
     }
 
     /** This id as a position. */
-    Position position() {
+    public Position position() {
         return new Position(Position.held(ms), Position.held(seq));
     }
 

@@ -9,7 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -37,15 +37,15 @@ final class EntryRange {
     record Rules(Entries entries, long entriesMax, boolean passesGaps) {}
 
     /** Counts the heap of the pages that all ranges of one reply keep. */
-    static final class Kept {
+    static final class PageBudget {
         private long bytes;
         /** True if each range keeps its first page, however large: for a reply with few ranges that shows their first entries. */
         boolean firstPages;
     }
 
-    private final Answer answer;
+    private final Reply answer;
     private final Rules rules;
-    private final Kept kept;
+    private final PageBudget kept;
     private final StreamName name;
     private final PositionRange range;
 
@@ -63,7 +63,7 @@ final class EntryRange {
     /** This range's part of {@link #kept}. */
     private long ownBytes;
 
-    EntryRange(Answer answer, Rules rules, Kept kept, StreamName name, PositionRange range) {
+    EntryRange(Reply answer, Rules rules, PageBudget kept, StreamName name, PositionRange range) {
         this.answer = answer;
         this.rules = rules;
         this.kept = kept;
@@ -102,7 +102,7 @@ final class EntryRange {
             List<Slice> events = upToGap(page);
             boolean ends = page.end() || Slice.count(events) < Slice.count(page.events());
             take(events);
-            answer.keeps(kept.bytes + (ends ? 0 : scan.keptBytes()));
+            answer.countRetained(kept.bytes + (ends ? 0 : scan.keptBytes()));
             if (ends && page.complete() && gap != null && count == 0) {
                 throw new GapErrors.AtGap(name, range, gap);
             }
@@ -198,7 +198,7 @@ final class EntryRange {
         }
         pages.clear();
         kept.bytes -= ownBytes;
-        answer.keeps(kept.bytes);
+        answer.countRetained(kept.bytes);
         if (written == count) {
             done.complete();
         } else {
@@ -219,7 +219,7 @@ final class EntryRange {
     private void writeRest(Reads.Scan scan, Promise<Void> done) {
         answer.on(answer.page(scan, PAGE_EVENTS), done, page -> {
             write(page.events());
-            answer.keeps(kept.bytes + scan.keptBytes());
+            answer.countRetained(kept.bytes + scan.keptBytes());
             if (written == count) {
                 goOn(done, done::complete);
             } else if (page.end()) {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * An event that came by {@code XADD}, here or in an adopted stream, has the fields that its writer gave it.
  */
-final class EventFields {
+public final class EventFields {
     private static final byte[] DATA = ascii("data");
     private static final byte[] TYPE = ascii("type");
     private static final byte[] TIME = ascii("time");
@@ -78,12 +78,12 @@ final class EventFields {
     }
 
     /** Writes an event as an entry of a Redis stream. */
-    static void write(Chunk chunk, int i, ReplyWriter out) {
+    public static void write(Chunk chunk, int i, ReplyWriter out) {
         writeParts(chunk, i, out.array(2));
     }
 
     /** Writes an entry's id and its fields, without an array around the two. */
-    static void writeParts(Chunk chunk, int i, ReplyWriter out) {
+    public static void writeParts(Chunk chunk, int i, ReplyWriter out) {
         List<byte[]> fields = of(chunk, i);
         out.id(chunk.position(i)).array(fields.size());
         fields.forEach(out::bytes);

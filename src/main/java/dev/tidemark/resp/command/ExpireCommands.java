@@ -5,8 +5,8 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.ingest.Writes;
-import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.connection.Client;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
 import dev.tidemark.stream.Expiry;
@@ -95,7 +95,7 @@ final class ExpireCommands {
         return List.copyOf(all);
     }
 
-    private Future<Void> run(Answer answer, Expiry expiry) {
+    private Future<Void> run(Reply answer, Expiry expiry) {
         StreamName name = Client.nameOrNull(answer.request.word(1));
         Future<Boolean> done = name == null ? Future.succeededFuture(false) : change(answer.client, name, expiry);
         return answer.with(CommandPorts.orIfAbsent(done, false), changed -> answer.out.number(changed ? 1 : 0));

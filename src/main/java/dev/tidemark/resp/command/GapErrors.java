@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.connection.ReportedGaps;
 import dev.tidemark.resp.protocol.ErrorReply;
 import io.vertx.core.Future;
@@ -12,7 +12,7 @@ import io.vertx.core.Promise;
 import java.util.List;
 
 /** Fails reads with {@code -GAP}. Many libraries repeat a failed read at once and for ever, so a repeated read gets its error after a pause. */
-final class GapErrors {
+public final class GapErrors {
     private static final long PAUSE_MS = 250;
 
     private GapErrors() {}
@@ -43,7 +43,7 @@ final class GapErrors {
     }
 
     /** Makes the reply for the failure of a read without a group. Other failures than {@link AtGap} stay as they are. */
-    static Future<Void> ofRange(Answer answer, CommandPorts ports, Throwable failure) {
+    static Future<Void> ofRange(Reply answer, CommandPorts ports, Throwable failure) {
         if (!(failure instanceof AtGap at)) {
             return Future.failedFuture(failure);
         }
@@ -58,7 +58,7 @@ final class GapErrors {
     }
 
     /** Like {@link #ofRange}, for a group that has stopped at a gap. The group sets its own warning. */
-    static Future<Void> ofGroup(Answer answer, CommandPorts ports, Throwable failure) {
+    public static Future<Void> ofGroup(Reply answer, CommandPorts ports, Throwable failure) {
         return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
                 ? fail(
                         ports,

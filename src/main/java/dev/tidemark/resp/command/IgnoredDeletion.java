@@ -4,22 +4,22 @@ import dev.tidemark.access.Right;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.resp.connection.Answer;
 import dev.tidemark.resp.connection.Client;
+import dev.tidemark.resp.connection.Reply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Iterator;
 
 /** {@code XDEL key id …} with {@code resp.xdel: ignore}: removes nothing. The reply counts the entries that exist, because libraries check it. */
 final class IgnoredDeletion {
-    private final Answer answer;
+    private final Reply answer;
     private final CommandPorts ports;
     private final StreamName name;
     private final Iterator<EntryId> ids;
     private final Promise<Void> done = Promise.promise();
     private long found;
 
-    private IgnoredDeletion(Answer answer, CommandPorts ports, StreamName name) {
+    private IgnoredDeletion(Reply answer, CommandPorts ports, StreamName name) {
         this.answer = answer;
         this.ports = ports;
         this.name = name;
@@ -31,7 +31,7 @@ final class IgnoredDeletion {
                 .iterator();
     }
 
-    static Future<Void> run(Answer answer, CommandPorts ports) {
+    static Future<Void> run(Reply answer, CommandPorts ports) {
         StreamName name = Client.nameOrNull(answer.request.word(1));
         if (name != null) {
             mustWriteOrConsume(answer.client, name);
@@ -66,7 +66,7 @@ final class IgnoredDeletion {
         EntryRange entry = new EntryRange(
                 answer,
                 ports.passingGaps(),
-                new EntryRange.Kept(),
+                new EntryRange.PageBudget(),
                 name,
                 new PositionRange(id.before(), id.position(), 1, false));
         answer.on(entry.counted(), done, counted -> {

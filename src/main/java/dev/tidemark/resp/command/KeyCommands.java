@@ -2,7 +2,7 @@ package dev.tidemark.resp.command;
 
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
@@ -32,18 +32,18 @@ final class KeyCommands {
         this.ports = ports;
     }
 
-    Future<Void> type(Answer answer) {
+    Future<Void> type(Reply answer) {
         return answer.with(ports.exists(answer, 1), exists -> answer.out.word(exists ? "stream" : "none"));
     }
 
-    Future<Void> exists(Answer answer) {
+    Future<Void> exists(Reply answer) {
         Promise<Void> done = Promise.promise();
         countExisting(answer, 1, 0, done);
         return done.future();
     }
 
     /** Checks a batch of keys at a time, because a client may name thousands. */
-    private void countExisting(Answer answer, int from, long before, Promise<Void> done) {
+    private void countExisting(Reply answer, int from, long before, Promise<Void> done) {
         int to = Math.min(answer.request.count(), from + KEYS_AT_ONCE);
         List<Future<Boolean>> asked = IntStream.range(from, to)
                 .mapToObj(word -> ports.exists(answer, word))
@@ -60,16 +60,16 @@ final class KeyCommands {
     }
 
     /** {@code TTL} and {@code PTTL}: -1 for a key that never expires, -2 for none. */
-    Future<Void> timeToLive(Answer answer, long unitMs) {
+    Future<Void> timeToLive(Reply answer, long unitMs) {
         return expiry(answer, unitMs, 0);
     }
 
     /** {@code EXPIRETIME} and {@code PEXPIRETIME}: like {@link #timeToLive}, but as a Unix time. */
-    Future<Void> expireTime(Answer answer, long unitMs) {
+    Future<Void> expireTime(Reply answer, long unitMs) {
         return expiry(answer, unitMs, ports.clock().wallMs());
     }
 
-    private Future<Void> expiry(Answer answer, long unitMs, long fromMs) {
+    private Future<Void> expiry(Reply answer, long unitMs, long fromMs) {
         StreamName name = answer.client.stream(answer.request.word(1));
         Future<Long> left = name == null
                 ? Future.succeededFuture(-2L)
@@ -81,7 +81,7 @@ final class KeyCommands {
     }
 
     /** {@code MEMORY USAGE key [SAMPLES n]}: bytes of live log and archive. */
-    Future<Void> memoryUsage(Answer answer) {
+    Future<Void> memoryUsage(Reply answer) {
         Request request = answer.request;
         if (request.count() != 3 && (request.count() != 5 || !request.name(3).equals("samples"))) {
             throw ErrorReply.syntax();
@@ -99,22 +99,22 @@ final class KeyCommands {
         });
     }
 
-    Future<Void> size(Answer answer) {
+    Future<Void> size(Reply answer) {
         return answer.with(count(answer), answer.out::number);
     }
 
-    private Future<Long> count(Answer answer) {
+    private Future<Long> count(Reply answer) {
         return ports.keyspace().names().count(answer.client.readable());
     }
 
-    Future<Void> keys(Answer answer) {
+    Future<Void> keys(Reply answer) {
         return KeysCommand.run(answer, ports);
     }
 
     // ---- SCAN
 
     /** {@code SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]}. */
-    Future<Void> scan(Answer answer) {
+    Future<Void> scan(Reply answer) {
         Request request = answer.request;
         long cursor = request.number(1, ErrorReply.error("invalid cursor"));
         int count = SCAN_COUNT;
@@ -131,10 +131,10 @@ final class KeyCommands {
                 default -> throw ErrorReply.syntax();
             }
         }
-        return scan(answer, ports.cursors().place(cursor), count, streams, match);
+        return scan(answer, ports.cursors().nameAt(cursor), count, streams, match);
     }
 
-    private Future<Void> scan(Answer answer, String after, int count, boolean streams, @Nullable Glob match) {
+    private Future<Void> scan(Reply answer, String after, int count, boolean streams, @Nullable Glob match) {
         return answer.with(ports.names(answer, after, count), page -> {
             long next = page.size() < count ? 0 : ports.cursors().after(page.get(count - 1));
             List<String> names = streams ? matching(page, match) : List.of();
@@ -159,7 +159,7 @@ final class KeyCommands {
     // ---- INFO
 
     /** {@code INFO [section …]}: the fields that Redis clients and browsing tools read. */
-    Future<Void> info(Answer answer) {
+    Future<Void> info(Reply answer) {
         List<String> wanted = IntStream.range(1, answer.request.count())
                 .mapToObj(answer.request::name)
                 .toList();
@@ -171,7 +171,7 @@ final class KeyCommands {
     }
 
     /** @param keys negative if the number isn't known */
-    private void info(Answer answer, Predicate<String> wanted, long keys) {
+    private void info(Reply answer, Predicate<String> wanted, long keys) {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put(
                 "server", "redis_version:" + REDIS_VERSION + "\r\nredis_mode:standalone\r\nserver_name:tidemark\r\n");

@@ -1,6 +1,6 @@
 package dev.tidemark.resp.command;
 
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -8,11 +8,11 @@ import java.util.List;
 
 /** {@code KEYS pattern}: the names of all streams that match and that the client may read. Reads one page in each task of the event loop. */
 final class KeysCommand {
-    private static final int STREAMS_A_TURN = 256;
+    private static final int STREAMS_PER_TASK = 256;
     /** Heap for a name in the list, besides its characters. */
     private static final int NAME_BYTES = 8;
 
-    private final Answer answer;
+    private final Reply answer;
     private final CommandPorts ports;
     private final Glob pattern;
     private final List<String> names = new ArrayList<>();
@@ -20,20 +20,20 @@ final class KeysCommand {
 
     private long bytes;
 
-    private KeysCommand(Answer answer, CommandPorts ports) {
+    private KeysCommand(Reply answer, CommandPorts ports) {
         this.ports = ports;
         this.answer = answer;
         pattern = new Glob(answer.request.text(1));
     }
 
-    static Future<Void> run(Answer answer, CommandPorts ports) {
+    static Future<Void> run(Reply answer, CommandPorts ports) {
         KeysCommand keys = new KeysCommand(answer, ports);
         keys.collect("");
         return keys.done.future();
     }
 
     private void collect(String after) {
-        answer.on(ports.names(answer, after, STREAMS_A_TURN), done, this::take);
+        answer.on(ports.names(answer, after, STREAMS_PER_TASK), done, this::take);
     }
 
     private void take(List<String> page) {
@@ -41,9 +41,9 @@ final class KeysCommand {
             names.add(name);
             bytes += NAME_BYTES + name.length();
         }
-        answer.keeps(bytes);
-        if (page.size() == STREAMS_A_TURN) {
-            answer.later(done, () -> collect(page.get(STREAMS_A_TURN - 1)));
+        answer.countRetained(bytes);
+        if (page.size() == STREAMS_PER_TASK) {
+            answer.later(done, () -> collect(page.get(STREAMS_PER_TASK - 1)));
         } else {
             answer.out.array(names.size());
             write(0);

@@ -4,7 +4,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
@@ -22,9 +22,9 @@ final class ReadCommand {
     /** Most entries of each stream that a read without COUNT gets after it has waited, as in Redis. */
     private static final long WAITED_ENTRIES_MAX = 1_000;
     /** Number of streams that a read handles in one task of the event loop. */
-    private static final int STREAMS_A_TURN = 16;
+    private static final int STREAMS_PER_TASK = 16;
 
-    private final Answer answer;
+    private final Reply answer;
     private final CommandPorts ports;
     private final long beganNs;
     private final Promise<Void> done = Promise.promise();
@@ -37,16 +37,16 @@ final class ReadCommand {
 
     private boolean isWaiting;
     /** True while the streams are being polled. */
-    private boolean isLooking;
+    private boolean isPolling;
     /** True if there may be more entries than the running poll has seen. */
     private boolean isWoken;
 
     /** True if the last poll has met a transient fault. */
-    private boolean isAway;
+    private boolean hadTransientFault;
 
     private @Nullable Runnable unblock;
     private @Nullable Runnable timeout;
-    private @Nullable Runnable nextLook;
+    private @Nullable Runnable nextPoll;
 
     /** A stream that is read. */
     private static final class Key {
@@ -76,16 +76,16 @@ final class ReadCommand {
         }
     }
 
-    private ReadCommand(Answer answer, CommandPorts ports) {
+    private ReadCommand(Reply answer, CommandPorts ports) {
         this.answer = answer;
         this.ports = ports;
         beganNs = ports.clock().monotonicNs();
     }
 
-    static Future<Void> run(Answer answer, CommandPorts ports) {
+    static Future<Void> run(Reply answer, CommandPorts ports) {
         ReadCommand read = new ReadCommand(answer, ports);
         read.parse(answer.request);
-        read.look();
+        read.poll();
         return read.done
                 .future()
                 .andThen(ended -> read.stopWaiting())
@@ -116,15 +116,15 @@ final class ReadCommand {
 
     // ---- reading
 
-    private void look() {
-        isLooking = true;
+    private void poll() {
+        isPolling = true;
         isWoken = false;
-        isAway = false;
-        look(0, new EntryRange.Kept(), new ArrayList<>(), new ArrayList<>());
+        hadTransientFault = false;
+        poll(0, new EntryRange.PageBudget(), new ArrayList<>(), new ArrayList<>());
     }
 
     /** Counts the entries of one stream after the other, and continues with those that have some. */
-    private void look(int from, EntryRange.Kept kept, List<Key> found, List<EntryRange> entries) {
+    private void poll(int from, EntryRange.PageBudget kept, List<Key> found, List<EntryRange> entries) {
         for (int i = from; i < keys.size(); i++) {
             Key key = keys.get(i);
             StreamName name = answer.client.stream(key.name);
@@ -139,7 +139,7 @@ final class ReadCommand {
                 answer.on(
                         outlasting(key, findEnd(key, name)),
                         done,
-                        known -> next(next, () -> look(next, kept, found, entries)));
+                        known -> next(next, () -> poll(next, kept, found, entries)));
                 return;
             }
             if (ports.keyspace().mayHaveMore(name, after)) {
@@ -152,7 +152,7 @@ final class ReadCommand {
                         found.add(key);
                         entries.add(behind);
                     }
-                    next(next, () -> look(next, kept, found, entries));
+                    next(next, () -> poll(next, kept, found, entries));
                 });
                 return;
             }
@@ -170,7 +170,7 @@ final class ReadCommand {
 
     /** Continues with the next stream, and sometimes yields the event loop, because a client may name thousands. */
     private void next(int index, Runnable step) {
-        if (index % STREAMS_A_TURN == 0) {
+        if (index % STREAMS_PER_TASK == 0) {
             answer.later(done, step);
         } else {
             step.run();
@@ -196,7 +196,7 @@ final class ReadCommand {
                 return Future.failedFuture(failure);
             }
             key.isDue = true;
-            isAway = true;
+            hadTransientFault = true;
             return Future.succeededFuture(false);
         });
     }
@@ -243,13 +243,13 @@ final class ReadCommand {
         }
         if (followAll() || isWoken) {
             // Events may have come before the stream was followed.
-            answer.later(done, this::look);
+            answer.later(done, this::poll);
             return;
         }
-        isLooking = false;
-        if (nextLook == null && (isAway || keys.stream().anyMatch(key -> key.unfollow == null))) {
-            nextLook = ports.loop().schedule(TailWatch.ABSENT_MS, () -> {
-                nextLook = null;
+        isPolling = false;
+        if (nextPoll == null && (hadTransientFault || keys.stream().anyMatch(key -> key.unfollow == null))) {
+            nextPoll = ports.loop().schedule(TailWatch.ABSENT_MS, () -> {
+                nextPoll = null;
                 wake();
             });
         }
@@ -276,9 +276,9 @@ final class ReadCommand {
 
     private void wake() {
         isWoken = true;
-        if (!isLooking && isWaiting) {
-            isLooking = true;
-            answer.later(done, this::look);
+        if (!isPolling && isWaiting) {
+            isPolling = true;
+            answer.later(done, this::poll);
         }
     }
 
@@ -288,7 +288,7 @@ final class ReadCommand {
         }
         isWaiting = false;
         keys.forEach(Key::unfollow);
-        for (Runnable end : new Runnable[] {unblock, timeout, nextLook}) {
+        for (Runnable end : new Runnable[] {unblock, timeout, nextPoll}) {
             if (end != null) {
                 end.run();
             }

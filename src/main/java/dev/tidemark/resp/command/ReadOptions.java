@@ -14,12 +14,12 @@ import java.util.Locale;
  * @param claimMs idle time from which pending entries are claimed; negative without {@code CLAIM}
  * @param ids one for each key, not yet checked
  */
-record ReadOptions(
+public record ReadOptions(
         long count, long blockMs, int groupAt, boolean noAck, long claimMs, List<byte[]> keys, List<byte[]> ids) {
     /** Longest wait. A timer can't accept every number that a client may send. */
     private static final long BLOCK_MS_MAX = 365L * 24 * 3_600_000;
 
-    static ReadOptions parse(Request request, boolean ofGroup) {
+    public static ReadOptions parse(Request request, boolean ofGroup) {
         long count = 0;
         long blockMs = -1;
         int groupAt = 0;

@@ -5,8 +5,9 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupInfo;
 import dev.tidemark.group.Groups;
 import dev.tidemark.ingest.Writes;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.command.group.GroupLag;
 import dev.tidemark.resp.connection.Client;
+import dev.tidemark.resp.connection.Reply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
@@ -17,7 +18,7 @@ final class RemoveCommands {
     private RemoveCommands() {}
 
     /** Checks the request, and removes nothing; see {@link AddOptions}. */
-    static Future<Void> trim(Answer answer, CommandPorts ports, Groups groups) {
+    static Future<Void> trim(Reply answer, CommandPorts ports, Groups groups) {
         AddOptions options = AddOptions.parse(answer.request, false);
         StreamName name = Client.nameOrNull(answer.request.word(1));
         if (name != null) {
@@ -30,7 +31,7 @@ final class RemoveCommands {
     }
 
     /** Warns of groups that still have work, because the client meant to empty a queue. */
-    private static Future<Void> warnOfWorkLeft(Answer answer, CommandPorts ports, List<GroupInfo> groups) {
+    private static Future<Void> warnOfWorkLeft(Reply answer, CommandPorts ports, List<GroupInfo> groups) {
         return answer.with(GroupLag.ofAll(answer, ports.entries(), groups), lags -> {
             for (int i = 0; i < groups.size(); i++) {
                 if (groups.get(i).pending() > 0 || !Objects.equals(lags.get(i).lag(), 0L)) {
@@ -41,13 +42,13 @@ final class RemoveCommands {
     }
 
     /** {@code DEL key …}: deletes streams with their archives, one after the other. */
-    static Future<Void> delete(Answer answer, Writes writes) {
+    static Future<Void> delete(Reply answer, Writes writes) {
         Promise<Void> done = Promise.promise();
         delete(answer, writes, 1, 0, done);
         return done.future();
     }
 
-    private static void delete(Answer answer, Writes writes, int word, long before, Promise<Void> done) {
+    private static void delete(Reply answer, Writes writes, int word, long before, Promise<Void> done) {
         if (word == answer.request.count()) {
             answer.out.number(before);
             done.complete();

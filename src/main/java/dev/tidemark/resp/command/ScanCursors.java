@@ -10,9 +10,9 @@ import java.util.Map;
  */
 public final class ScanCursors {
     /** Most positions that are remembered. The oldest ones are dropped first. */
-    private static final int PLACES_MAX = 10_000;
+    private static final int CURSORS_MAX = 10_000;
 
-    private final Map<Long, String> places = new LinkedHashMap<>();
+    private final Map<Long, String> names = new LinkedHashMap<>();
     private long last;
 
     /** @param base the cursors begin above this */
@@ -23,16 +23,16 @@ public final class ScanCursors {
     /** Returns a new cursor that continues after a name. */
     synchronized long after(String name) {
         last++;
-        places.put(last, name);
-        if (places.size() > PLACES_MAX) {
-            places.remove(places.keySet().iterator().next());
+        names.put(last, name);
+        if (names.size() > CURSORS_MAX) {
+            names.remove(names.keySet().iterator().next());
         }
         return last;
     }
 
     /** Returns the name after which a cursor continues; empty for the beginning. */
-    synchronized String place(long cursor) {
-        String name = cursor == 0 ? "" : places.get(cursor);
+    synchronized String nameAt(long cursor) {
+        String name = cursor == 0 ? "" : names.get(cursor);
         if (name == null) {
             throw ErrorReply.error("this cursor isn't known any more; begin again with SCAN 0");
         }

@@ -1,6 +1,6 @@
 package dev.tidemark.resp.command;
 
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.runtime.Clock;
 import java.util.List;
 import java.util.Map;
@@ -16,13 +16,13 @@ final class ServerCommands {
     private ServerCommands() {}
 
     /** Seconds and microseconds of the clock from which ids are made. */
-    static void time(Answer answer, Clock clock) {
+    static void time(Reply answer, Clock clock) {
         long nowMs = clock.wallMs();
         answer.out.array(2).text(Long.toString(nowMs / 1_000)).text(Long.toString(nowMs % 1_000 * 1_000));
     }
 
     /** {@code CONFIG GET pattern …}. */
-    static void parameters(Answer answer) {
+    static void parameters(Reply answer) {
         List<Glob> patterns = IntStream.range(2, answer.request.count())
                 .mapToObj(i -> new Glob(answer.request.name(i)))
                 .toList();

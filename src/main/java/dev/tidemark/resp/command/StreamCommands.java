@@ -4,7 +4,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupInfo;
 import dev.tidemark.read.PositionRange;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.command.group.GroupViews;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.protocol.ErrorReply;
 import dev.tidemark.resp.protocol.ReplyWriter;
 import dev.tidemark.resp.protocol.Request;
@@ -31,7 +32,7 @@ final class StreamCommands {
     }
 
     /** {@code XLEN key}. */
-    Future<Void> length(Answer answer) {
+    Future<Void> length(Reply answer) {
         StreamName name = answer.client.stream(answer.request.word(1));
         Future<Long> length =
                 name == null ? Future.succeededFuture(0L) : ports.entries().length(name);
@@ -39,7 +40,7 @@ final class StreamCommands {
     }
 
     /** {@code XRANGE key start end [COUNT n]}; {@code XREVRANGE} has end and start the other way round. */
-    Future<Void> range(Answer answer, boolean reverse) {
+    Future<Void> range(Reply answer, boolean reverse) {
         Request request = answer.request;
         EntryId start = EntryId.rangeStart(request.word(reverse ? 3 : 2));
         EntryId end = EntryId.rangeEnd(request.word(reverse ? 2 : 3));
@@ -65,7 +66,7 @@ final class StreamCommands {
             });
         }
         PositionRange range = new PositionRange(start.before(), end.position(), count, reverse);
-        return new EntryRange(answer, ports.rules(), new EntryRange.Kept(), name, range)
+        return new EntryRange(answer, ports.rules(), new EntryRange.PageBudget(), name, range)
                 .counted()
                 .compose(EntryRange::write, failure -> GapErrors.ofRange(answer, ports, failure));
     }
@@ -73,7 +74,7 @@ final class StreamCommands {
     // ---- XINFO
 
     /** Runs a subcommand of XINFO if its key exists. */
-    private Future<Void> ofExisting(Answer answer, Function<StreamName, Future<Void>> part) {
+    private Future<Void> ofExisting(Reply answer, Function<StreamName, Future<Void>> part) {
         Promise<Void> done = Promise.promise();
         answer.on(ports.exists(answer, 2), done, exists -> {
             StreamName name = answer.client.stream(answer.request.word(2));
@@ -90,13 +91,13 @@ final class StreamCommands {
     }
 
     /** {@code XINFO GROUPS key}. */
-    Future<Void> groups(Answer answer) {
+    Future<Void> groups(Reply answer) {
         return ofExisting(
                 answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, ports.entries(), all)));
     }
 
     /** {@code XINFO CONSUMERS key group}. */
-    Future<Void> consumers(Answer answer) {
+    Future<Void> consumers(Reply answer) {
         return views == null
                 ? ofExisting(
                         answer, name -> Future.failedFuture(new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS)))
@@ -104,16 +105,16 @@ final class StreamCommands {
     }
 
     /** {@code XINFO STREAM key [FULL [COUNT n]]}. */
-    Future<Void> info(Answer answer) {
+    Future<Void> info(Reply answer) {
         return ofExisting(
                 answer, name -> answer.then(ports.entries().deleted(name), deleted -> info(answer, name, deleted)));
     }
 
-    private Future<Void> info(Answer answer, StreamName name, NavigableSet<Position> deleted) {
+    private Future<Void> info(Reply answer, StreamName name, NavigableSet<Position> deleted) {
         Request request = answer.request;
         boolean full = request.count() > 3;
         long count = full ? fullCount(request) : 1;
-        EntryRange.Kept kept = new EntryRange.Kept();
+        EntryRange.PageBudget kept = new EntryRange.PageBudget();
         kept.firstPages = true;
         EntryRange first = entries(answer, kept, name, count, false);
         EntryRange last = entries(answer, kept, name, 1, true);
@@ -133,7 +134,7 @@ final class StreamCommands {
                                         ? lastErased(name)
                                         : Future.succeededFuture(newest.last()))
                                 .compose(lastId -> answer.then(groupsOf(name), groups -> {
-                                    figures(answer.out, added, length, first.firstId(), lastId, lastDeleted, full);
+                                    writeSummary(answer.out, added, length, first.firstId(), lastId, lastDeleted, full);
                                     return full
                                             ? writeFull(answer, first, groups, count)
                                             : writeShort(answer, first, last, groups.size());
@@ -162,13 +163,13 @@ final class StreamCommands {
     }
 
     /** Returns the range of the first or last entries. Gaps are passed, because the reply describes only the existing entries. */
-    private EntryRange entries(Answer answer, EntryRange.Kept kept, StreamName name, long count, boolean reverse) {
+    private EntryRange entries(Reply answer, EntryRange.PageBudget kept, StreamName name, long count, boolean reverse) {
         PositionRange range = new PositionRange(Position.ZERO, Position.MAX, count, reverse);
         return new EntryRange(answer, ports.passingGaps(), kept, name, range);
     }
 
     /** Writes the fields before the entries. The sizes of Redis's radix tree are estimates. */
-    private static void figures(
+    private static void writeSummary(
             ReplyWriter out,
             long added,
             long length,
@@ -187,7 +188,7 @@ final class StreamCommands {
         out.text("recorded-first-entry-id").text(firstId);
     }
 
-    private static Future<Void> writeShort(Answer answer, EntryRange first, EntryRange last, int groups) {
+    private static Future<Void> writeShort(Reply answer, EntryRange first, EntryRange last, int groups) {
         answer.out.text("groups").number(groups);
         answer.out.text("first-entry");
         first.writeOnly();
@@ -196,7 +197,7 @@ final class StreamCommands {
         return Future.succeededFuture();
     }
 
-    private Future<Void> writeFull(Answer answer, EntryRange entries, List<GroupInfo> groups, long count) {
+    private Future<Void> writeFull(Reply answer, EntryRange entries, List<GroupInfo> groups, long count) {
         answer.out.text("entries");
         return answer.then(entries.write(), written -> {
             answer.out.text("groups").array(groups.size());

@@ -2,7 +2,13 @@ package dev.tidemark.resp.command;
 
 import dev.tidemark.event.Limits;
 import dev.tidemark.resp.command.Command.Keys;
-import dev.tidemark.resp.connection.Answer;
+import dev.tidemark.resp.command.group.AckCommand;
+import dev.tidemark.resp.command.group.ClaimCommands;
+import dev.tidemark.resp.command.group.GroupCommands;
+import dev.tidemark.resp.command.group.GroupReadCommand;
+import dev.tidemark.resp.command.group.GroupViews;
+import dev.tidemark.resp.command.group.NackCommand;
+import dev.tidemark.resp.connection.Reply;
 import dev.tidemark.resp.connection.Transaction;
 import dev.tidemark.resp.protocol.Request;
 import io.vertx.core.Future;
@@ -38,12 +44,12 @@ final class WriteCommands {
 
     private WriteCommands() {}
 
-    static List<Command> of(CommandPorts ports, Writing writing, GroupViews views) {
+    static List<Command> of(CommandPorts ports, WritePorts writing, GroupViews views) {
         ClaimCommands claims = new ClaimCommands(writing, ports.entries(), ports.clock());
-        Function<Answer, Future<Void>> add = answer -> AddCommand.run(answer, ports, writing);
-        Function<Answer, Future<Void>> delete = answer -> RemoveCommands.delete(answer, writing.writes());
-        Function<Answer, Future<Void>> read = answer -> GroupReadCommand.run(answer, ports, writing);
-        Function<Answer, Future<Void>> ack = answer -> AckCommand.run(answer, ports, writing);
+        Function<Reply, Future<Void>> add = answer -> AddCommand.run(answer, ports, writing);
+        Function<Reply, Future<Void>> delete = answer -> RemoveCommands.delete(answer, writing.writes());
+        Function<Reply, Future<Void>> read = answer -> GroupReadCommand.run(answer, ports, writing);
+        Function<Reply, Future<Void>> ack = answer -> AckCommand.run(answer, ports, writing);
         return List.of(
                 Command.of("xadd", -5, STREAM, "Appends an entry.", Keys.ONE, add),
                 Command.of(

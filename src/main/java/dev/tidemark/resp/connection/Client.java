@@ -71,9 +71,9 @@ public final class Client {
         return caller.isWriter();
     }
 
-    /** See {@link Caller#must(Right, StreamName)}. */
+    /** See {@link Caller#require(Right, StreamName)}. */
     public void must(Right right, StreamName name) {
-        caller.must(right, name);
+        caller.require(right, name);
     }
 
     /** Returns a name for this connection that is unique in the process. */

@@ -50,7 +50,7 @@ final class LargeRequest {
     }
 
     /** Records that the request is complete, so that it keeps its memory. False if there is no room. */
-    boolean isKept(long bytes) {
+    boolean tryComplete(long bytes) {
         try {
             grows(bytes);
         } catch (ErrorReply noRoom) {

@@ -12,9 +12,9 @@ public final class ReportedGaps {
     private static final int STREAMS_MAX = 1_000;
 
     /** The last reported gap of each stream and direction, oldest first. */
-    private final Map<Way, Reported> last = new LinkedHashMap<>();
+    private final Map<Key, Reported> last = new LinkedHashMap<>();
 
-    private record Way(StreamName stream, boolean descending) {}
+    private record Key(StreamName stream, boolean descending) {}
 
     private record Reported(Position start, Gap gap) {}
 
@@ -24,7 +24,7 @@ public final class ReportedGaps {
     }
 
     public void add(StreamName stream, PositionRange read, Gap gap) {
-        Way way = new Way(stream, read.descending());
+        Key way = new Key(stream, read.descending());
         last.remove(way);
         last.put(way, new Reported(start(read), gap));
         if (last.size() > STREAMS_MAX) {
@@ -34,7 +34,7 @@ public final class ReportedGaps {
 
     /** True if a read from the same position was refused for this gap. Gaps are reported in the order of their ends. */
     public boolean has(StreamName stream, PositionRange read, Gap gap) {
-        Reported known = last.get(new Way(stream, read.descending()));
+        Reported known = last.get(new Key(stream, read.descending()));
         return known != null
                 && known.start.equals(start(read))
                 && !(read.descending()

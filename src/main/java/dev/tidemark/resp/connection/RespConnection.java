@@ -1,9 +1,9 @@
 package dev.tidemark.resp.connection;
 
+import dev.tidemark.edge.BackPressure;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
-import dev.tidemark.edge.Intake;
 import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
@@ -50,7 +50,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     public final Client client;
     final ConnectionMemory memory;
-    final Intake intake;
+    final BackPressure intake;
     private final Lease commands;
     private final Channel channel;
     private final ChannelHandlerContext output;
@@ -61,7 +61,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     private final Thread eventLoop = Thread.currentThread();
 
     /** The running reply; null between requests. */
-    private @Nullable Answer answer;
+    private @Nullable Reply answer;
     /** The next step of a reply that waits until the client has read more. */
     private @Nullable Runnable next;
     /** Time since which a request is awaited. */
@@ -83,7 +83,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
      * @param closeMs time that a client has to read the last reply
      */
     public record OfEdge(
-            Function<Answer, Future<Void>> commands,
+            Function<Reply, Future<Void>> commands,
             Connections connections,
             ClientLimits limits,
             @Nullable Limits writing,
@@ -99,7 +99,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         memory = ofEdge.connections.memory;
         output = socket.channelHandlerContext();
         channel = output.channel();
-        intake = new Intake(channel, ofEdge.connections, this::inputEnded);
+        intake = new BackPressure(channel, ofEdge.connections, this::inputEnded);
         watch = new OutputWatch(intake, ofEdge.pingMs, ofEdge.pingMs);
         commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
@@ -188,8 +188,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             // If begin() was never called, there is no decoder, and the message is a buffer that must be released.
             ReferenceCountUtil.release(message);
         } else if (message instanceof Pipeline pipeline) {
-            if (isWriter() ? large.isKept(pipeline.bytes()) : hasRoom(pipeline.bytes())) {
-                begin(new Answer(this, client, pipeline, null));
+            if (isWriter() ? large.tryComplete(pipeline.bytes()) : hasRoom(pipeline.bytes())) {
+                begin(new Reply(this, client, pipeline, null));
             } else {
                 refuse(LargeRequest.noRoom());
             }
@@ -206,14 +206,14 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         close();
     }
 
-    private void begin(Answer begun) {
+    private void begin(Reply begun) {
         answer = begun;
         run(begun).onComplete(result -> here(begun, () -> end(begun, result)));
     }
 
     /** Runs the command of a reply, or of a part of a transaction's reply. */
-    Future<Void> run(Answer begun) {
-        begun.keeps(0);
+    Future<Void> run(Reply begun) {
+        begun.countRetained(0);
         try {
             if (ofEdge.limits.countsBytes() && !begun.addsInTransaction()) {
                 ofEdge.limits.checkBytes(client.identity());
@@ -225,7 +225,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     }
 
     /** Sends the rest of what {@link #run} began, or its failure. False if the connection had to be cut instead. */
-    boolean finish(Answer ended, AsyncResult<Void> result) {
+    boolean finish(Reply ended, AsyncResult<Void> result) {
         if (result.failed()) {
             ErrorReply error = error(result.cause());
             if (ended.hasBegun()) {
@@ -248,7 +248,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         return true;
     }
 
-    private void end(Answer ended, AsyncResult<Void> result) {
+    private void end(Reply ended, AsyncResult<Void> result) {
         if (!finish(ended, result)) {
             return;
         }
@@ -260,7 +260,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         if (ended.isLast || inputIsOver) {
             close();
         } else {
-            intake.goOn();
+            intake.resumeDecoding();
         }
     }
 
@@ -279,7 +279,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Records that the client sends nothing more. A running request still gets its reply, unless it waits for events. */
     private void inputEnded() {
         inputIsOver = true;
-        Answer last = answer;
+        Reply last = answer;
         if (last == null || last.isBlocked) {
             close();
         }
@@ -287,7 +287,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     /** Ends a wait that has begun after the client had left, or after the server began to stop. */
     void closeIfWaitIsInVain() {
-        Answer current = answer;
+        Reply current = answer;
         if (current != null && current.isBlocked && (inputIsOver || current.isLast)) {
             close();
         }
@@ -309,7 +309,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     @Override
     public void writabilityChanged() {
         Runnable step = next;
-        Answer current = answer;
+        Reply current = answer;
         if (step != null && current != null && channel.isWritable()) {
             next = null;
             later(current, step);
@@ -319,8 +319,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     // ---- steps of a reply
 
     /** Runs a step after the other waiting work of the event loop, unless the reply has ended by then. */
-    void later(Answer of, Runnable step) {
-        VertxLoops.inTurn(context, () -> {
+    void later(Reply of, Runnable step) {
+        VertxLoops.runSlice(context, () -> {
             if (answer == of) {
                 step.run();
             }
@@ -328,7 +328,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     }
 
     /** Runs a step on the connection's event loop, whatever thread a result comes on, unless the reply is over. */
-    void here(Answer of, Runnable step) {
+    void here(Reply of, Runnable step) {
         if (Thread.currentThread() != eventLoop) {
             context.runOnContext(v -> here(of, step));
         } else if (answer == of) {
@@ -358,7 +358,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         if (closingNs == 0) {
             closingNs = Math.max(1, ofEdge.clock.monotonicNs());
         }
-        Answer left = answer;
+        Reply left = answer;
         answer = null;
         next = null;
         large.release();
@@ -372,7 +372,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     /** Ends the connection because the server stops: now if it is idle or blocked, otherwise after the running reply. */
     public void stop() {
-        Answer current = answer;
+        Reply current = answer;
         if (current == null || current.isBlocked) {
             close();
         } else {
@@ -387,7 +387,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public long unusedNs(long nowNs) {
-        Answer current = answer;
+        Reply current = answer;
         if (closingNs != 0 || (current != null && !current.isBlocked)) {
             return 0;
         }
@@ -403,7 +403,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         } else if (answer == null
                 && commands.bytes() > 0
                 && nowNs - sinceNs >= SILENT_NS
-                && memory.clients.isWanted()) {
+                && memory.clients.isUnderPressure()) {
             refuse(
                     new ErrorReply(
                             "TRYAGAIN other clients need the memory of this unfinished request or transaction; nothing was stored"));

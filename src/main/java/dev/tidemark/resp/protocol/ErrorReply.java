@@ -47,13 +47,13 @@ public final class ErrorReply extends RuntimeException {
             case UNAUTHORIZED -> noAuth();
             case FORBIDDEN -> new ErrorReply("NOPERM " + problem.detail());
             case UNAVAILABLE, OVERLOADED -> new ErrorReply("TRYAGAIN " + problem.detail());
-            case EXPIRED -> new ErrorReply("GAP " + problem.detail() + wayOn(problem));
+            case EXPIRED -> new ErrorReply("GAP " + problem.detail() + resumeHint(problem));
             default -> error(problem.detail());
         };
     }
 
     /** Returns an error's ending that names the position after a gap, as a Redis id; empty if that is unknown. */
-    private static String wayOn(Problem gap) {
+    private static String resumeHint(Problem gap) {
         Cursor cursor = gap.fields().get("cursor") instanceof String text ? Cursor.parseOrNull(text) : null;
         return cursor == null ? "" : "; go on after " + cursor.position().entryId();
     }

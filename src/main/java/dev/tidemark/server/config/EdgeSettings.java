@@ -39,7 +39,7 @@ public final class EdgeSettings {
      * Time for which a node that stops keeps unused connections, so that their next responses can say that they are the
      * last.
      */
-    private static final long NODE_PART_MS = 1_000;
+    private static final long NODE_DRAIN_MS = 1_000;
     /** Divisor of the connections that a node's machine bears: there are those of clients, those from other nodes, and those to them. */
     private static final int NODE_PART = 3;
     /** Heap that an unused connection takes, with room for a request's head. */
@@ -98,7 +98,7 @@ public final class EdgeSettings {
                         pingMs,
                         pingMs,
                         timeouts.closeMs(),
-                        configuration.isNode() ? NODE_PART_MS : timeouts.partMs(),
+                        configuration.isNode() ? NODE_DRAIN_MS : timeouts.partMs(),
                         configuration.get(ConfigurationKey.HTTP_LONG_POLL)),
                 configuration.get(ConfigurationKey.HTTP_NO_STORE));
     }

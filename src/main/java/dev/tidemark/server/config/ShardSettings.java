@@ -15,7 +15,7 @@ import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.remote.Shards;
-import dev.tidemark.shard.BlockUse;
+import dev.tidemark.shard.BlockSettings;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.tier.StoreUrl;
@@ -131,7 +131,7 @@ public final class ShardSettings {
                 configuration.limits(),
                 streams,
                 redis,
-                new BlockUse(
+                new BlockSettings(
                         get(ConfigurationKey.ARCHIVE_BLOCKS),
                         get(ConfigurationKey.REDIS_PACK),
                         redis.address() == null),
@@ -202,7 +202,7 @@ public final class ShardSettings {
                 url == null ? null : RedisAddress.parse(url),
                 address -> redis(address, prefix),
                 takePrefix,
-                new LiveLogParts.Tenure(
+                new LiveLogParts.OwnershipSettings(
                         configuration.nodeUrl().toString(),
                         Node.leaseMs(get(ConfigurationKey.CLUSTER_DEAD_AFTER)),
                         get(ConfigurationKey.CLUSTER_UNSAFE_TAKEOVER)),

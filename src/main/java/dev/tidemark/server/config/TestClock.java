@@ -13,11 +13,11 @@ import org.slf4j.LoggerFactory;
 /**
  * A wall clock that is wrong on purpose, for tests of the whole server from outside. Once set, it differs from the machine's clock by
  * {@code offset} and runs {@code rate} times as fast. Monotonic time is the machine's. A file can set the clock again and again.
- * {@link #look} is called by one thread, the clock is read by any.
+ * {@link #reload} is called by one thread, the clock is read by any.
  */
 public final class TestClock implements Clock {
     private static final Logger LOG = LoggerFactory.getLogger(TestClock.class);
-    private static final long LOOK_MS = 50;
+    private static final long POLL_MS = 50;
 
     private final Clock machine = Clock.system();
     private final Path file;
@@ -32,7 +32,7 @@ public final class TestClock implements Clock {
         course = course(
                 configuration.get(ConfigurationKey.TEST_CLOCK_OFFSET),
                 configuration.get(ConfigurationKey.TEST_CLOCK_RATE));
-        LOG.warn("{}", what());
+        LOG.warn("{}", warning());
     }
 
     /** The machine's own clock, unless a test wants another one. A test's clock polls its file. */
@@ -44,18 +44,18 @@ public final class TestClock implements Clock {
         if (clock.file.equals(Path.of("none"))) {
             return clock;
         }
-        clock.look();
+        clock.reload();
         // Not a timer of Vert.x, whose workers end before its timers.
         new Timer("test-clock", true)
                 .schedule(
                         new TimerTask() {
                             @Override
                             public void run() {
-                                clock.look();
+                                clock.reload();
                             }
                         },
-                        LOOK_MS,
-                        LOOK_MS);
+                        POLL_MS,
+                        POLL_MS);
         return clock;
     }
 
@@ -67,7 +67,7 @@ public final class TestClock implements Clock {
     }
 
     /** Warning for health and log that times aren't true here. */
-    public static String what() {
+    public static String warning() {
         return "test.clock_… is set: times aren't the machine's; never use it for events that matter";
     }
 
@@ -87,7 +87,7 @@ public final class TestClock implements Clock {
     }
 
     /** Reads the file, if there is one, and sets the clock if the file has changed. Blocks. */
-    void look() {
+    void reload() {
         String text;
         try {
             text = Files.readString(file).strip();

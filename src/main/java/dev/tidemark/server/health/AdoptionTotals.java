@@ -6,7 +6,7 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -28,11 +28,11 @@ import java.util.stream.Stream;
 record AdoptionTotals(int streams, long behind, long marginMs, long held, List<String> warnings, int more) {
     private static final int WARNINGS_MAX = 3;
     /** A consumer group that blocks a trim is reported after an hour, or after ten times the window. */
-    private static final long PATIENCE_MS = 3_600_000;
+    private static final long BLOCKED_MS_MAX = 3_600_000;
 
-    private static final int PATIENCE_WINDOWS = 10;
+    private static final int BLOCKED_WINDOWS_MAX = 10;
 
-    static AdoptionTotals of(ShardFigures shard, long nowMs) {
+    static AdoptionTotals of(ShardMetrics shard, long nowMs) {
         int streams = 0;
         long behind = 0;
         long marginMs = Long.MAX_VALUE;
@@ -49,7 +49,7 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
             behind += Math.max(0, status.behind());
             marginMs = Math.min(marginMs, status.marginMs());
             held += held(stream.settings(), status);
-            String warning = Stream.of(toMend(stream.settings(), status, nowMs), missing(status))
+            String warning = Stream.of(actionNeeded(stream.settings(), status, nowMs), missing(status))
                     .filter(told -> !told.isEmpty())
                     .collect(Collectors.joining(", and "));
             if (!warning.isEmpty() && ++troubled <= WARNINGS_MAX) {
@@ -72,9 +72,9 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
                         + " lost since the start of the server, and readers are told of a gap";
     }
 
-    private static String toMend(StreamSettings settings, AdoptionStatus status, long nowMs) {
-        if (!status.toMend().isEmpty()) {
-            return status.toMend();
+    private static String actionNeeded(StreamSettings settings, AdoptionStatus status, long nowMs) {
+        if (!status.needsRepair().isEmpty()) {
+            return status.needsRepair();
         }
         if (!status.tooLarge().equals(Position.ZERO)) {
             return "entry " + status.tooLarge()
@@ -88,10 +88,10 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
     }
 
     private static boolean blocksForLong(StreamSettings settings, AdoptionStatus status, long nowMs) {
-        long windowMs = settings.liveMaxAgeMs() == Units.NONE ? PATIENCE_MS : settings.liveMaxAgeMs();
-        long patienceMs = Math.min(PATIENCE_MS, PATIENCE_WINDOWS * Math.min(PATIENCE_MS, windowMs));
+        long windowMs = settings.liveMaxAgeMs() == Units.NONE ? BLOCKED_MS_MAX : settings.liveMaxAgeMs();
+        long patienceMs = Math.min(BLOCKED_MS_MAX, BLOCKED_WINDOWS_MAX * Math.min(BLOCKED_MS_MAX, windowMs));
         return !status.blockingGroup().isEmpty()
                 && (nowMs - status.blockedSinceMs() >= patienceMs
-                        || status.length() / PATIENCE_WINDOWS > settings.liveMaxEvents());
+                        || status.length() / BLOCKED_WINDOWS_MAX > settings.liveMaxEvents());
     }
 }

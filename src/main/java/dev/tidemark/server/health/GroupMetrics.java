@@ -3,8 +3,8 @@ package dev.tidemark.server.health;
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.GroupInfo;
-import dev.tidemark.group.delivery.RestingGroups;
 import dev.tidemark.group.delivery.ShardGroups;
+import dev.tidemark.group.delivery.UnloadedGroups;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,9 +28,9 @@ final class GroupMetrics {
         List<Future<List<GroupInfo>>> asked = new ArrayList<>();
         long withoutFigures = 0;
         for (StreamName stream : groups.streams()) {
-            RestingGroups.Known resting = groups.resting.of(stream);
-            if (resting == null || !resting.figures().isEmpty()) {
-                asked.add(resting == null ? groups.measure(stream) : Future.succeededFuture(resting.figures()));
+            UnloadedGroups.Known resting = groups.unloaded.of(stream);
+            if (resting == null || !resting.statuses().isEmpty()) {
+                asked.add(resting == null ? groups.measure(stream) : Future.succeededFuture(resting.statuses()));
             } else {
                 withoutFigures += resting.count();
             }

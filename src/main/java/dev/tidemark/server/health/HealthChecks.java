@@ -10,7 +10,7 @@ import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
 import dev.tidemark.shard.DiskWatch;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The named checks of {@code /health/ready}. Any thread. */
 public final class HealthChecks implements Health {
-    private final ShardFigures shard;
+    private final ShardMetrics shard;
     private final List<String> metricsOf;
     private final Consumer<Scrape> processMetrics;
     private final Supplier<List<String>> accessWarnings;
@@ -47,7 +47,7 @@ public final class HealthChecks implements Health {
      * @param isOlderData true if the default of {@code archive.young_bytes} is none for this shard
      */
     public HealthChecks(
-            ShardFigures shard,
+            ShardMetrics shard,
             Configuration configuration,
             Consumer<Scrape> processMetrics,
             Supplier<List<String>> accessWarnings,
@@ -86,8 +86,8 @@ public final class HealthChecks implements Health {
         return new Lags(
                 isInterim(),
                 StreamTotals.of(shard, List.of()).foldLagMs(),
-                tier == null ? 0 : tier.figures().lagMs(),
-                tier == null || tier.figures().isReached() ? "" : tier.figures().warning());
+                tier == null ? 0 : tier.metrics().lagMs(),
+                tier == null || tier.metrics().isReached() ? "" : tier.metrics().warning());
     }
 
     @Override
@@ -130,8 +130,8 @@ public final class HealthChecks implements Health {
 
     private Check disk() {
         DiskWatch.State disk = shard.disk().state();
-        String aside = shard.archive().troubles().asideWarning();
-        String filling = shard.archive().troubles().fillingWarning();
+        String aside = shard.archive().faults().asideWarning();
+        String filling = shard.archive().faults().fillingWarning();
         return (aside.isEmpty() && filling.isEmpty()) || disk.status() == Status.FAILING
                 ? check("disk", disk.status(), disk.detail())
                 : warned("disk", List.of(disk.detail(), aside, filling));
@@ -169,7 +169,7 @@ public final class HealthChecks implements Health {
     }
 
     private Check fold() {
-        List<LiveStream> failing = new ArrayList<>(shard.foldFigures().failing());
+        List<LiveStream> failing = new ArrayList<>(shard.foldMetrics().failing());
         failing.removeIf(stream -> !shard.fold().status(stream).isFailing());
         if (failing.isEmpty()) {
             boolean accounted = shard.audits().mismatches() == 0;
@@ -246,7 +246,7 @@ public final class HealthChecks implements Health {
             int more = shard.streams().conflicts().size() - 1;
             warnings.add(conflict + (more > 0 ? "; so do " + more + " more streams" : ""));
         });
-        warnings.add(clockIsATests ? TestClock.what() : "");
+        warnings.add(clockIsATests ? TestClock.warning() : "");
         boolean isTheClock = refusing.isEmpty() && !String.join("", ofTheClock).isEmpty();
         return warned("keepers", warnings).explainedIn(isTheClock ? Runbook.CLOCK : Runbook.REFUSED);
     }

@@ -39,7 +39,7 @@ public final class HeapWatch {
     /** Exit code of a process without heap. A service manager then starts the process again. */
     public static final int EXIT_CODE = 70;
 
-    private static final long LOOK_MS = 500;
+    private static final long CHECK_MS = 500;
     private static final int CAUSES_MAX = 10;
     /** Percentages of the heap in use after a collection: when the heap is short, and when nothing is left. */
     private static final int SHORT_PERCENT = 75;
@@ -65,7 +65,7 @@ public final class HeapWatch {
     private final List<MemoryPoolMXBean> pools = ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getType() == MemoryType.HEAP)
             .toList();
-    private final CollectionShare share = new CollectionShare();
+    private final GcTimeShare share = new GcTimeShare();
     private SoftReference<Object> sentinel = new SoftReference<>(new Object());
 
     private HeapWatch() {}
@@ -91,7 +91,7 @@ public final class HeapWatch {
     private void run() {
         try {
             while (!isExhausted()) {
-                Thread.sleep(LOOK_MS);
+                Thread.sleep(CHECK_MS);
             }
             end();
         } catch (OutOfMemoryError nothingLeft) {

@@ -2,8 +2,8 @@ package dev.tidemark.server.health;
 
 import dev.tidemark.backend.Scrape;
 import dev.tidemark.http.HttpEdge;
-import dev.tidemark.http.follow.FollowFigures;
-import dev.tidemark.http.follow.FollowFigures.Closed;
+import dev.tidemark.http.follow.FollowMetrics;
+import dev.tidemark.http.follow.FollowMetrics.Closed;
 import dev.tidemark.relay.Relays;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.DurationHistogram;
@@ -68,10 +68,10 @@ public final class ProcessMetrics {
     /** Adds the metrics of the process. Blocks. */
     public void measure(Scrape out) {
         String appends = "Time from a whole append request to its acknowledgement";
-        out.histogram("tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.liveAcks), "ack", "live");
+        out.histogram("tidemark_append_seconds", appends, ofEdges(edge -> edge.metrics.liveAcks), "ack", "live");
         out.histogram(
-                "tidemark_append_seconds", appends, ofEdges(edge -> edge.figures.archivedAcks), "ack", "archived");
-        answers(out);
+                "tidemark_append_seconds", appends, ofEdges(edge -> edge.metrics.archivedAcks), "ack", "archived");
+        responses(out);
         followers(out);
         searches(out);
         memory(out);
@@ -88,10 +88,10 @@ public final class ProcessMetrics {
         out.gauge("tidemark_relay_bytes", "Bytes of events that relays keep for subscribers", relays.bytes());
     }
 
-    private void answers(Scrape out) {
+    private void responses(Scrape out) {
         Map<List<String>, Long> sums = new HashMap<>();
         for (HttpEdge edge : edges) {
-            edge.figures.answers((route, status, answers) ->
+            edge.metrics.responses((route, status, answers) ->
                     sums.merge(List.of("route", route, "status", Integer.toString(status)), answers, Long::sum));
         }
         sums.forEach((labels, answers) -> out.counter(
@@ -102,16 +102,16 @@ public final class ProcessMetrics {
         out.gauge(
                 "tidemark_subscribers_parked",
                 "Subscriptions on shared connections that wait for a quiet stream",
-                sum(FollowFigures::parked));
+                sum(FollowMetrics::parked));
         out.gauge(
                 "tidemark_subscribers_waiting_bytes",
                 "Bytes written for WebSocket subscribers that they haven't taken yet",
-                sum(FollowFigures::waitingBytes));
-        out.counter("tidemark_subscribers_events", "Events given to subscribers", sum(FollowFigures::events));
+                sum(FollowMetrics::waitingBytes));
+        out.counter("tidemark_subscribers_events", "Events given to subscribers", sum(FollowMetrics::events));
         out.counter(
                 "tidemark_subscribers_encoded_events",
                 "Events put into frames for subscribers; those of one event loop share them",
-                sum(FollowFigures::encodedEvents));
+                sum(FollowMetrics::encodedEvents));
         for (Closed reason : Closed.values()) {
             long closed = sum(figures -> figures.closedFor(reason));
             out.counter("tidemark_subscribers_closed", "Subscriptions that ended", closed, "reason", reason.label());
@@ -119,7 +119,7 @@ public final class ProcessMetrics {
         out.histogram(
                 "tidemark_delivery_lag_seconds",
                 "Time from an event's arrival until a subscriber at the tail is given the event",
-                ofEdges(edge -> edge.followFigures().lag));
+                ofEdges(edge -> edge.followMetrics().lag));
     }
 
     private void memory(Scrape out) {
@@ -151,15 +151,15 @@ public final class ProcessMetrics {
         out.counter(
                 "tidemark_filter_searched_events",
                 "Events that filters have looked at",
-                edges.stream().mapToLong(edge -> edge.searchFigures.searched()).sum());
+                edges.stream().mapToLong(edge -> edge.searchMetrics.searched()).sum());
         out.counter(
                 "tidemark_filter_given_events",
                 "Events that filters have let through",
-                edges.stream().mapToLong(edge -> edge.searchFigures.given()).sum());
+                edges.stream().mapToLong(edge -> edge.searchMetrics.matched()).sum());
     }
 
-    private long sum(ToLongFunction<FollowFigures> figure) {
-        return edges.stream().map(HttpEdge::followFigures).mapToLong(figure).sum();
+    private long sum(ToLongFunction<FollowMetrics> figure) {
+        return edges.stream().map(HttpEdge::followMetrics).mapToLong(figure).sum();
     }
 
     private List<DurationHistogram> ofEdges(Function<HttpEdge, DurationHistogram> histogram) {

@@ -4,7 +4,7 @@ import dev.tidemark.backend.Health;
 import dev.tidemark.backend.Health.Check;
 import dev.tidemark.backend.Health.Status;
 import dev.tidemark.backend.Scrape;
-import dev.tidemark.resp.command.PortNotices;
+import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.runtime.Clock;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,13 +13,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Health and metrics of a server or a node, with those of its port for Redis clients. Any thread. */
 public final class RespHealth implements Health {
     private final Health others;
-    private final PortNotices notices;
+    private final PortWarnings notices;
     private final Clock clock;
 
     /** Time since which the port has warnings; 0 while it has none. */
     private final AtomicLong sinceMs = new AtomicLong();
 
-    public RespHealth(Health others, PortNotices notices, Clock clock) {
+    public RespHealth(Health others, PortWarnings notices, Clock clock) {
         this.others = others;
         this.notices = notices;
         this.clock = clock;

@@ -3,17 +3,17 @@ package dev.tidemark.server.health;
 import dev.tidemark.adopt.Adopter;
 import dev.tidemark.adopt.sources.AdoptedSources;
 import dev.tidemark.backend.Scrape;
-import dev.tidemark.fold.FoldFigures;
+import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.KeeperCounters;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.keeper.RefusedFor;
-import dev.tidemark.read.ReadFigures;
+import dev.tidemark.keeper.memory.RefusalReason;
+import dev.tidemark.read.ReadMetrics;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.runtime.DurationHistogram;
-import dev.tidemark.shard.ShardFigures;
-import dev.tidemark.tier.owner.TierFigures;
+import dev.tidemark.shard.ShardMetrics;
+import dev.tidemark.tier.owner.TierMetrics;
 import dev.tidemark.tier.sync.TierSync;
 import java.util.List;
 
@@ -22,10 +22,10 @@ import java.util.List;
  * the start, with 0, so that alerts have something to compare with.
  */
 final class ServerMetrics {
-    private final ShardFigures shard;
+    private final ShardMetrics shard;
     private final Scrape out;
 
-    ServerMetrics(ShardFigures shard, Scrape out) {
+    ServerMetrics(ShardMetrics shard, Scrape out) {
         this.shard = shard;
         this.out = out;
     }
@@ -35,7 +35,7 @@ final class ServerMetrics {
         StreamTotals streams = StreamTotals.of(shard, streamsChosen);
         keepers(shard.keepers().counters);
         redis(shard.pressure().usage());
-        folds(shard.foldFigures());
+        folds(shard.foldMetrics());
         reads(shard.reads());
         out.gauge(
                 "tidemark_erase_lag_seconds",
@@ -53,14 +53,14 @@ final class ServerMetrics {
         adopted(shard.sources(), AdoptionTotals.of(shard, 0));
         TierSync tier = shard.tier();
         if (tier != null) {
-            tier(tier.figures());
+            tier(tier.metrics());
         }
     }
 
     private void keepers(KeeperCounters counted) {
         out.counter("tidemark_appended_events", "Events appended", counted.appendedEvents.sum());
         out.counter("tidemark_appended_bytes", "Payload bytes appended", counted.appendedBytes.sum());
-        for (RefusedFor reason : RefusedFor.values()) {
+        for (RefusalReason reason : RefusalReason.values()) {
             out.counter(
                     "tidemark_append_refused",
                     "Appends refused for now, that may be taken later",
@@ -71,7 +71,7 @@ final class ServerMetrics {
         out.counter(
                 "tidemark_memory_refused",
                 "Appends that Redis refused because it is over its memory limit",
-                counted.refused(RefusedFor.REDIS_MEMORY));
+                counted.refused(RefusalReason.REDIS_MEMORY));
         out.counter(
                 "tidemark_append_delayed",
                 "Appends that have waited for room in memory or in Redis",
@@ -104,7 +104,7 @@ final class ServerMetrics {
         out.gauge("tidemark_redis_memory_max_bytes", "Redis's maxmemory; 0 if there is no limit", usage.maxBytes());
     }
 
-    private void folds(FoldFigures folds) {
+    private void folds(FoldMetrics folds) {
         out.histogram("tidemark_fold_seconds", "Time of a fold that archived events", List.of(folds.times));
         out.counter("tidemark_fold_failures", "Folds that failed", folds.failures.sum());
         out.counter("tidemark_folded_events", "Events archived, with fsync", folds.folded.sum());
@@ -112,11 +112,11 @@ final class ServerMetrics {
     }
 
     private void reads(StreamReads reads) {
-        for (ReadFigures.Place place : ReadFigures.Place.values()) {
+        for (ReadMetrics.Origin place : ReadMetrics.Origin.values()) {
             out.labelled(
                     "source",
                     place.label(),
-                    () -> reads(reads.figures.events(place), reads.figures.firstEvents(place)));
+                    () -> reads(reads.metrics.events(place), reads.metrics.firstEvents(place)));
         }
         subscribers(out, reads.subscriptions(), reads.subscriptionsBehind());
     }
@@ -189,7 +189,7 @@ final class ServerMetrics {
         out.counter("tidemark_adopted_polls", polls, sources.sum(Adopter::fullPolls), "kind", "full");
     }
 
-    private void tier(TierFigures tier) {
+    private void tier(TierMetrics tier) {
         out.gauge("tidemark_tier_up", "1 if the tier can be written, else 0", tier.isReached() ? 1 : 0);
         out.gauge(
                 "tidemark_tier_lag_seconds",

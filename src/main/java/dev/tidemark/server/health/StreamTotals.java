@@ -3,7 +3,7 @@ package dev.tidemark.server.health;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.Seam;
-import dev.tidemark.shard.ShardFigures;
+import dev.tidemark.shard.ShardMetrics;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,7 +23,7 @@ record StreamTotals(int streams, int idle, long overRetained, long foldLagMs, lo
     record Chosen(KeeperStream stream, Seam seam) {}
 
     /** @param prefixes beginnings of the names of streams that have metrics of their own */
-    static StreamTotals of(ShardFigures shard, List<String> prefixes) {
+    static StreamTotals of(ShardMetrics shard, List<String> prefixes) {
         int idle = shard.idleStreams().getAsInt();
         // The walk would miss the streams that become idle meanwhile, and count twice those that wake.
         int streams = shard.streams().count();

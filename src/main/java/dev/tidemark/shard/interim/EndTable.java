@@ -99,7 +99,7 @@ public final class EndTable implements YoungStreams {
         try {
             return text == null ? null : EndText.parse(name.value(), text);
         } catch (IllegalArgumentException damaged) {
-            throw BeyondRedis.needsTier(name).causedBy(damaged);
+            throw InterimLimits.needsTier(name).causedBy(damaged);
         }
     }
 
@@ -130,7 +130,7 @@ public final class EndTable implements YoungStreams {
                 last,
                 end.finish(),
                 isDoubted,
-                end.figures().bytes(),
+                end.metrics().bytes(),
                 Long.MAX_VALUE,
                 Long.MAX_VALUE);
     }

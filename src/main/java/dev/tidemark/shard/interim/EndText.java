@@ -3,7 +3,7 @@ package dev.tidemark.shard.interim;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ProducerCheckpoint;
-import dev.tidemark.archive.shared.Fields;
+import dev.tidemark.archive.shared.BinaryFields;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
@@ -27,11 +27,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream's end as Redis has it. A change of this layout needs another {@link Voucher#LAYOUT}.
+ * A stream's end as Redis has it. A change of this layout needs another {@link TrustMarker#LAYOUT}.
  *
  * <pre>
  *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
- *   bytes:    copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link Fields})
+ *   bytes:    copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link BinaryFields})
  *   stripe:   its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
  * </pre>
  *
@@ -47,12 +47,12 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
 
     /** @param number rises with each text of an owner */
     public String format(long epoch, long number) {
-        Fields to = new Fields()
+        BinaryFields to = new BinaryFields()
                 .position(copied)
                 .position(end.count().watermark())
                 .number(end.count().missing());
         maybe(to, end.finish(), finish -> to.position(finish.id()).text(finish.reason()));
-        StreamEnd.Figures figures = end.figures();
+        StreamEnd.Metrics figures = end.metrics();
         to.position(figures.earliest()).number(figures.events()).number(figures.bytes());
         each(to, figures.removed(), gap -> write(to, gap));
         to.number(end.stripes().size());
@@ -66,7 +66,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 + Base64.getEncoder().encodeToString(to.end()) + " " + RecordText.description(record);
     }
 
-    private void write(Fields to, StripeCount count, StreamEnd.Stripe stripe) {
+    private void write(BinaryFields to, StripeCount count, StreamEnd.Stripe stripe) {
         to.number(count.lastOrdinal())
                 .number(count.uncounted())
                 .number(count.events())
@@ -90,16 +90,16 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 to::bytes);
     }
 
-    private static void write(Fields to, Gap gap) {
+    private static void write(BinaryFields to, Gap gap) {
         to.position(gap.from()).position(gap.to()).text(gap.reason().name()).number(gap.events());
     }
 
-    private static <T> void each(Fields to, List<T> all, Consumer<T> write) {
+    private static <T> void each(BinaryFields to, List<T> all, Consumer<T> write) {
         to.number(all.size());
         all.forEach(write);
     }
 
-    private static <T> void maybe(Fields to, @Nullable T one, Consumer<T> write) {
+    private static <T> void maybe(BinaryFields to, @Nullable T one, Consumer<T> write) {
         each(to, one == null ? List.of() : List.of(one), write);
     }
 
@@ -117,7 +117,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         }
         try {
             ByteBuffer from = ByteBuffer.wrap(Base64.getDecoder().decode(parts[3]));
-            EndText read = new EndText(record, isIdle(text), Fields.position(from), end(from));
+            EndText read = new EndText(record, isIdle(text), BinaryFields.position(from), end(from));
             if (from.hasRemaining() || read.end.stripes().size() != record.stripes()) {
                 throw new IllegalArgumentException("it doesn't fit its record");
             }
@@ -128,52 +128,55 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
     }
 
     private static StreamEnd end(ByteBuffer from) {
-        Position watermark = Fields.position(from);
-        long missing = Fields.number(from);
-        Finish finish = maybe(from, () -> new Finish(Fields.position(from), Fields.text(from)));
-        StreamEnd.Figures figures = new StreamEnd.Figures(
-                Fields.position(from), Fields.number(from), Fields.number(from), list(from, () -> gap(from)));
+        Position watermark = BinaryFields.position(from);
+        long missing = BinaryFields.number(from);
+        Finish finish = maybe(from, () -> new Finish(BinaryFields.position(from), BinaryFields.text(from)));
+        StreamEnd.Metrics figures = new StreamEnd.Metrics(
+                BinaryFields.position(from),
+                BinaryFields.number(from),
+                BinaryFields.number(from),
+                list(from, () -> gap(from)));
         List<StripeCount> counts = new ArrayList<>();
         List<StreamEnd.Stripe> stripes = list(from, () -> {
             counts.add(new StripeCount(
-                    Fields.number(from),
-                    Fields.number(from),
-                    Fields.number(from),
-                    Fields.number(from),
-                    Fields.number(from)));
+                    BinaryFields.number(from),
+                    BinaryFields.number(from),
+                    BinaryFields.number(from),
+                    BinaryFields.number(from),
+                    BinaryFields.number(from)));
             return stripe(from, watermark);
         });
         Map<Integer, StripeCount> used = IntStream.range(0, counts.size())
                 .boxed()
                 .filter(stripe -> !counts.get(stripe).equals(StripeCount.NONE))
                 .collect(Collectors.toMap(stripe -> stripe, counts::get));
-        String sequence = from.hasRemaining() ? Fields.text(from) : null;
+        String sequence = from.hasRemaining() ? BinaryFields.text(from) : null;
         return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), figures);
     }
 
     private static StreamEnd.Stripe stripe(ByteBuffer from, Position watermark) {
         Archived archived = new Archived(
                 watermark,
-                Fields.number(from),
-                Fields.number(from),
-                list(from, () -> new OrdinalRange(Fields.number(from), Fields.number(from))),
-                Fields.position(from),
+                BinaryFields.number(from),
+                BinaryFields.number(from),
+                list(from, () -> new OrdinalRange(BinaryFields.number(from), BinaryFields.number(from))),
+                BinaryFields.position(from),
                 maybe(from, () -> gap(from)),
-                Fields.position(from));
-        return new StreamEnd.Stripe(archived, maybe(from, () -> ProducerCheckpoint.decode(Fields.bytes(from))));
+                BinaryFields.position(from));
+        return new StreamEnd.Stripe(archived, maybe(from, () -> ProducerCheckpoint.decode(BinaryFields.bytes(from))));
     }
 
     private static Gap gap(ByteBuffer from) {
         return new Gap(
-                Fields.position(from),
-                Fields.position(from),
-                Gap.Reason.valueOf(Fields.text(from)),
-                Fields.number(from));
+                BinaryFields.position(from),
+                BinaryFields.position(from),
+                Gap.Reason.valueOf(BinaryFields.text(from)),
+                BinaryFields.number(from));
     }
 
     private static <T> List<T> list(ByteBuffer from, Supplier<T> read) {
         List<T> all = new ArrayList<>();
-        for (long left = Fields.number(from); left > 0; left--) {
+        for (long left = BinaryFields.number(from); left > 0; left--) {
             all.add(read.get());
         }
         return all;

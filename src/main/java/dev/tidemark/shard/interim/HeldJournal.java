@@ -32,7 +32,7 @@ record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) 
         long bytes = 0;
         for (Event record : falling) {
             boolean joins =
-                    later == null ? record.id().equals(watermark) : BeyondRedis.follows(record.ordinal(), later);
+                    later == null ? record.id().equals(watermark) : InterimLimits.follows(record.ordinal(), later);
             if (!joins || bytes >= bytesMax) {
                 break;
             }
@@ -41,11 +41,11 @@ record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) 
             later = record;
         }
         if (rising.isEmpty()) {
-            throw BeyondRedis.needsTier(journal.stream().name().owner());
+            throw InterimLimits.needsTier(journal.stream().name().owner());
         }
         ChunkBuilder page = new ChunkBuilder(journal.stream().generation(), 0);
         rising.forEach(page::add);
-        return new ArchivePage(page.view(), List.of(), !BeyondRedis.follows(0, rising.getFirst()));
+        return new ArchivePage(page.view(), List.of(), !InterimLimits.follows(0, rising.getFirst()));
     }
 
     private static List<Event> await(Future<LiveLogPage> page) {

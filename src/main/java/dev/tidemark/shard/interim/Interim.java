@@ -60,7 +60,7 @@ public final class Interim implements ArchivedState, RecordStore {
         HeldJournal held = stream.name().isOfGroups()
                 ? new HeldJournal(reader, stream.stripe(0), end.count().watermark())
                 : null;
-        return new FarArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end, held);
+        return new EndOnlyArchive(stream.id(), found == null ? Position.ZERO : found.copied(), end, held);
     }
 
     private static StreamEnd end(LiveStream stream, @Nullable EndText found) {
@@ -70,7 +70,7 @@ public final class Interim implements ArchivedState, RecordStore {
     // ---- for keepers
 
     @Override
-    public boolean isHere() {
+    public boolean isReadable() {
         return false;
     }
 
@@ -96,11 +96,11 @@ public final class Interim implements ArchivedState, RecordStore {
                 .compose(above -> hidesLoss.result()
                                 || archived.once().isAfter(archived.watermark())
                                 || (!above.events().isEmpty()
-                                        && !BeyondRedis.follows(
+                                        && !InterimLimits.follows(
                                                 archived.lastOrdinal(),
                                                 above.events().get(0)))
                         ? Future.failedFuture(
-                                BeyondRedis.needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
+                                InterimLimits.needsTier(stream.name()).with("stored", Problem.Stored.NO.text()))
                         : Future.succeededFuture(archived));
     }
 
@@ -121,7 +121,7 @@ public final class Interim implements ArchivedState, RecordStore {
         List<StoredRequest> requests =
                 end(stream, table.of(stream.id())).stripes().get(stripe).requests();
         return requests == null
-                ? Future.failedFuture(BeyondRedis.needsTier(stream.name()))
+                ? Future.failedFuture(InterimLimits.needsTier(stream.name()))
                 : Future.succeededFuture(requests);
     }
 
@@ -187,7 +187,7 @@ public final class Interim implements ArchivedState, RecordStore {
     }
 
     @Override
-    public Future<Void> bury(StreamRecord record) {
+    public Future<Void> markDeleted(StreamRecord record) {
         table.remove(record.id());
         return Future.succeededFuture();
     }

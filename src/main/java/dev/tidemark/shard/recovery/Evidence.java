@@ -73,7 +73,7 @@ public record Evidence(
         public static final Acknowledged NONE = new Acknowledged(false, false, Position.ZERO);
 
         public static Acknowledged in(AcknowledgedFile file) {
-            return new Acknowledged(file.isKnown(), file.isExact(), file.newest(), file.hasDoubts());
+            return new Acknowledged(file.isKnown(), file.isExact(), file.newest(), file.hasUncertainSlots());
         }
     }
 

@@ -42,7 +42,7 @@ public record RecoveredState(
 
         // A Redis that has run since the last reservation has lost nothing, unless an outdated reservation came from
         // that Redis.
-        boolean redisMayHaveLost = left.doubts(evidence.redis().runId())
+        boolean redisMayHaveLost = left.suspectsLoss(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
         String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
@@ -54,7 +54,7 @@ public record RecoveredState(
                 ? Math.max(
                         IdReservation.above(
                                 Math.max(knownMs, evidence.archived().ms()), evidence.nowMs()),
-                        IdReservation.believable(evidence.claims().idsBelowMs(), evidence.nowMs()))
+                        IdReservation.plausible(evidence.claims().idsBelowMs(), evidence.nowMs()))
                 : left.highMs();
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
@@ -62,7 +62,7 @@ public record RecoveredState(
                 startMs,
                 left.clean() && !outdated && doubt.isEmpty(),
                 new IdReservation.Stop(left.stoppedMs(), left.frontiers(), !restored),
-                IdReservation.believable(lostBelowMs, evidence.nowMs()),
+                IdReservation.plausible(lostBelowMs, evidence.nowMs()),
                 keepsMark ? left.lossMark() : Math.max(left.lossMark() + 1, evidence.nowMs()),
                 exact && !outdated,
                 doubt);

@@ -32,15 +32,15 @@ import java.util.function.Supplier;
  */
 record ClusterState(
         Vertx vertx,
-        Found found,
+        OpenedState found,
         FormatGate formats,
         AtomicBoolean mayCreate,
         ReservationCopies copies,
         Supplier<Future<Void>> beginCopies,
-        Function<Storage.Ground, Storage> kind)
+        Function<Storage.Dependencies, Storage> kind)
         implements ShardState {
     @Override
-    public Storage storage(Storage.Ground ground) {
+    public Storage storage(Storage.Dependencies ground) {
         return kind.apply(ground);
     }
 
@@ -74,11 +74,11 @@ record ClusterState(
     @Override
     public void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {
         copies.serve(ids, isCutOff);
-        work.forNextOwner("the reservation of ids isn't copied to the tier yet", beginCopies);
+        work.repeatQuietly("the reservation of ids isn't copied to the tier yet", beginCopies);
     }
 
     @Override
-    public Future<Void> tellRedis(String reservation) {
+    public Future<Void> writeToRedis(String reservation) {
         return write(copies.last(reservation));
     }
 
@@ -107,7 +107,7 @@ record ClusterState(
                         .liveLog()
                         .confirmClaim()
                         .compose(ours -> TierStart.onWorker(vertx, () -> {
-                            owner.fixEnds(suspectsLoss);
+                            owner.storeEnds(suspectsLoss);
                             return owner;
                         }));
     }

@@ -50,7 +50,7 @@ final class CopyCheck {
      * @param reserved the text of the reservation
      */
     Future<?> readRedis(Future<String> reserved) {
-        Future<String> run = liveLog.ends().history();
+        Future<String> run = liveLog.ends().runIds();
         Future<Long> redisMs = liveLog.timeMs();
         return Future.all(reserved, run, redisMs).andThen(read -> {
             if (read.succeeded()) {
@@ -69,7 +69,7 @@ final class CopyCheck {
 
     /** True if only the tier can show that this primary hasn't been replaced. */
     boolean needsTier() {
-        return copies.hasBegun() && liveLog.replicas().lag();
+        return copies.hasBegun() && liveLog.replicas().isLagging();
     }
 
     /**

@@ -9,7 +9,7 @@ import io.vertx.core.json.JsonObject;
 /**
  * The reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
  *
- * @param run see {@link dev.tidemark.livelog.StoredEnds#history}
+ * @param run see {@link dev.tidemark.livelog.StoredEnds#runIds}
  * @param redisMs the time of Redis's clock
  */
 record LastReservation(Additions additions, String run, long redisMs) {

@@ -52,7 +52,7 @@ public record LiveLogParts(
             @Nullable RedisAddress address,
             Function<RedisAddress, RedisSettings> settings,
             boolean takePrefix,
-            Tenure tenure,
+            OwnershipSettings tenure,
             int memoryHighPercent,
             String fsync,
             long maxmemory) {}
@@ -64,12 +64,12 @@ public record LiveLogParts(
      * @param leaseMs time after a heartbeat in which no other node takes the shard
      * @param isUnsafe {@code cluster.unsafe_takeover}
      */
-    public record Tenure(String url, long leaseMs, boolean isUnsafe) {}
+    public record OwnershipSettings(String url, long leaseMs, boolean isUnsafe) {}
 
     /** Starts the server's own Redis, unless an external one is configured, and opens the live log. */
     static Future<LiveLogParts> open(Machine machine, Options options, DataDirectory data) {
         Vertx vertx = machine.vertx();
-        PrefixOwner owner = new PrefixOwner(data.id(), data.place(), 0);
+        PrefixOwner owner = new PrefixOwner(data.id(), data.location(), 0);
         if (options.address() != null) {
             return open(vertx, options, external(machine, options, owner));
         }

@@ -8,7 +8,7 @@ import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.ReservationFile;
-import dev.tidemark.archive.shared.Reunion;
+import dev.tidemark.archive.shared.FolderReconciler;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
@@ -29,9 +29,9 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.ProgressMarks;
-import dev.tidemark.shard.storage.OnDisk;
+import dev.tidemark.shard.storage.DiskStorage;
 import dev.tidemark.shard.storage.Storage;
-import dev.tidemark.shard.storage.WithTier;
+import dev.tidemark.shard.storage.TieredStorage;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.owner.UploadedQueue;
 import dev.tidemark.tier.sync.TierStart;
@@ -59,12 +59,12 @@ import org.jspecify.annotations.Nullable;
 public final class LocalState implements ShardState {
 
     private final Vertx vertx;
-    private final Found found;
+    private final OpenedState found;
     private final FormatGate formats;
     private final DeletedStreams deleted;
     private final @Nullable ProgressMarks marks;
 
-    private LocalState(Vertx vertx, Found found, DeletedStreams deleted, @Nullable ProgressMarks marks) {
+    private LocalState(Vertx vertx, OpenedState found, DeletedStreams deleted, @Nullable ProgressMarks marks) {
         this.marks = marks;
         this.deleted = deleted;
         formats = new FormatMarks(vertx, found.data()::mark);
@@ -97,7 +97,7 @@ public final class LocalState implements ShardState {
                                         DiskStart.writer(vertx),
                                         queue -> store.map(tier -> new UploadedQueue(tier, queue, machine.clock())));
                                 young.queue().upkeep().completeIndex();
-                                StreamRecords.Listing folders = new Reunion(young.queue()).of(all);
+                                StreamRecords.Listing folders = new FolderReconciler(young.queue()).of(all);
                                 return new Listed(young, folders, accepted(data, folders, archive, machine.clock()));
                             })
                             .compose(onDisk -> !filled.isCompared
@@ -129,7 +129,7 @@ public final class LocalState implements ShardState {
                                         listed.result().folders(),
                                         onDisk.queue().catalog());
                                 Set<Generation> young = takeYoung(others, onDisk.queue());
-                                return new Found(
+                                return new OpenedState(
                                         data,
                                         live.result(),
                                         records,
@@ -137,7 +137,7 @@ public final class LocalState implements ShardState {
                                         archive,
                                         null,
                                         Evidence.Claims.NONE,
-                                        new Found.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
+                                        new OpenedState.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
                 .compose(found -> compare(found, machine).map(marks -> new LocalState(vertx, found, deleted, marks)));
@@ -147,7 +147,7 @@ public final class LocalState implements ShardState {
      * Compares the directory with an external Redis. Null for the server's own Redis, whose files are part of each copy
      * of the directory.
      */
-    private static Future<@Nullable ProgressMarks> compare(Found found, Machine machine) {
+    private static Future<@Nullable ProgressMarks> compare(OpenedState found, Machine machine) {
         ReservationFile file = found.data().reservation();
         return found.live().child() != null
                 ? Future.succeededFuture()
@@ -195,7 +195,7 @@ public final class LocalState implements ShardState {
      */
     private static Future<Map<String, String>> createKeys(
             LiveLog liveLog, Map<StreamRecord, Position> positions, SharedQueue queue, Map<String, String> registry) {
-        return MarkedKeys.create(
+        return RestoredKeys.create(
                         liveLog,
                         positions,
                         stream -> queue.catalog().has(stream)
@@ -282,7 +282,7 @@ public final class LocalState implements ShardState {
     private static Future<Boolean> askTier(Vertx vertx, Callable<?> check) {
         return TierStart.onWorker(vertx, check)
                 .map(true)
-                .timeout(WithTier.FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
+                .timeout(TieredStorage.FIRST_LOOK_MS, TimeUnit.MILLISECONDS)
                 .recover(failure -> failure instanceof TimeoutException
                         ? Future.succeededFuture(false)
                         : Future.failedFuture(failure));
@@ -293,7 +293,7 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public Found found() {
+    public OpenedState found() {
         return found;
     }
 
@@ -329,7 +329,7 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public Storage storage(Storage.Ground ground) {
-        return ground.options().tier() == null ? new OnDisk(ground) : new WithTier(ground);
+    public Storage storage(Storage.Dependencies ground) {
+        return ground.options().tier() == null ? new DiskStorage(ground) : new TieredStorage(ground);
     }
 }

@@ -368,7 +368,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** True if appends wait for a copy that has failed. */
     boolean waits() {
-        return waits && (liveLog.replicas().lag() || isNewRun());
+        return waits && (liveLog.replicas().isLagging() || isNewRun());
     }
 
     private synchronized boolean isNewRun() {
@@ -387,7 +387,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     private synchronized boolean isOutdated() {
         Replicas replicas = liveLog.replicas();
-        if (replicas.lag() && !isRecorded) {
+        if (replicas.isLagging() && !isRecorded) {
             return true;
         }
         boolean differs =

@@ -10,11 +10,11 @@ import dev.tidemark.shard.storage.Storage;
  * thread.
  */
 public interface ShardState extends ShardIds.Store {
-    Found found();
+    OpenedState found();
 
     /** The gate that locks older versions out of this state before a newer format is written. */
     FormatGate formats();
 
     /** Creates the shard's kind of storage. Called once. */
-    Storage storage(Storage.Ground ground);
+    Storage storage(Storage.Dependencies ground);
 }

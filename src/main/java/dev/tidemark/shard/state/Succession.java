@@ -57,7 +57,7 @@ public final class Succession {
          */
         Future<?> waitForTier(Future<?> tierClaim);
 
-        /** Takes over the previous owner's {@link dev.tidemark.shard.interim.Voucher}, if that is valid. */
+        /** Takes over the previous owner's {@link dev.tidemark.shard.interim.TrustMarker}, if that is valid. */
         Future<?> inheritVoucher();
 
         /**

@@ -3,8 +3,8 @@ package dev.tidemark.shard.state;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.archive.shared.QueueSuccession;
-import dev.tidemark.archive.shared.Reunion;
+import dev.tidemark.archive.shared.FolderReconciler;
+import dev.tidemark.archive.shared.QueueCatchUp;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
@@ -21,15 +21,15 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.interim.EndTable;
 import dev.tidemark.shard.interim.Interim;
-import dev.tidemark.shard.interim.Voucher;
+import dev.tidemark.shard.interim.TrustMarker;
 import dev.tidemark.shard.recovery.Evidence;
-import dev.tidemark.shard.storage.FromRedis;
-import dev.tidemark.shard.storage.WithEnds;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.shard.storage.ClusterStorage;
+import dev.tidemark.shard.storage.InterimStorage;
 import dev.tidemark.tier.StopMark;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.Term;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.owner.ShardRecords;
 import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
@@ -81,7 +81,7 @@ public final class TakeOver {
     private final long epoch;
     private final StartSteps steps;
     private final Machine machine;
-    private final LiveLogParts.Tenure tenure;
+    private final LiveLogParts.OwnershipSettings tenure;
     private final Function<String, Future<Boolean>> refuses;
     private final ClaimWait wait;
 
@@ -174,7 +174,7 @@ public final class TakeOver {
                 : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
         Interim interim = claiming.interim;
         if (interim != null) {
-            Found nothing = new Found(
+            OpenedState nothing = new OpenedState(
                     data,
                     live,
                     records,
@@ -182,7 +182,7 @@ public final class TakeOver {
                     archive(data),
                     null,
                     claims,
-                    new Found.Young(
+                    new OpenedState.Young(
                             SharedQueue.none(new SharedFiles(data, records, archive(data)), options.young()),
                             List.of(),
                             Set.of(),
@@ -194,13 +194,20 @@ public final class TakeOver {
                     mayCreate,
                     copies,
                     beginCopies,
-                    ground -> new FromRedis(ground, interim));
+                    ground -> new InterimStorage(ground, interim));
         }
-        Found.Young young = Objects.requireNonNull(claiming.young);
+        OpenedState.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
-        Found found = new Found(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
+        OpenedState found =
+                new OpenedState(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
         return new ClusterState(
-                vertx, found, formats, mayCreate, copies, beginCopies, ground -> new WithEnds(ground, epoch, note()));
+                vertx,
+                found,
+                formats,
+                mayCreate,
+                copies,
+                beginCopies,
+                ground -> new ClusterStorage(ground, epoch, note()));
     }
 
     private String note() {
@@ -263,7 +270,7 @@ public final class TakeOver {
                         () -> machine.store(url()),
                         run -> Objects.requireNonNull(claimed).copies.moveTo(run));
         return LiveLogParts.external(
-                machine, options.redis(), new PrefixOwner("shard", data.place(), epoch, tenure.leaseMs(), witness));
+                machine, options.redis(), new PrefixOwner("shard", data.location(), epoch, tenure.leaseMs(), witness));
     }
 
     private boolean hasSuccessor(DataDirectory data) throws IOException {
@@ -322,12 +329,12 @@ public final class TakeOver {
         private volatile long epochSeen = -1;
 
         private volatile @Nullable StopMark mark;
-        private volatile Found.@Nullable Young young;
+        private volatile OpenedState.@Nullable Young young;
         private volatile StreamRecords.@Nullable Listing folders;
 
         private final boolean doubted;
-        private final Voucher voucher;
-        private volatile Future<Optional<Voucher.Left>> vouched = notAsked();
+        private final TrustMarker voucher;
+        private volatile Future<Optional<TrustMarker.Left>> vouched = notAsked();
         private volatile Future<?> epochNoted = notAsked();
 
         /** The streams' ends in Redis; empty if this owner won't be an interim one. */
@@ -344,7 +351,7 @@ public final class TakeOver {
             this.doubted = doubted;
             this.data = data;
             this.liveLog = liveLog;
-            voucher = new Voucher(liveLog.ends(), epoch);
+            voucher = new TrustMarker(liveLog.ends(), epoch);
             copies = new ReservationCopies(
                     machine,
                     liveLog,
@@ -516,7 +523,7 @@ public final class TakeOver {
                             throw noTier();
                         }
                         check.beforeClaim(owner.result());
-                        owner.result().succeed(seen);
+                        owner.result().claimAfter(seen);
                         return owner.result().term().confirm(machine.store(url()));
                     }))
                     .compose(listed -> {
@@ -536,9 +543,9 @@ public final class TakeOver {
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
                 Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
-                Found.Young rest = addRest(data, records);
+                OpenedState.Young rest = addRest(data, records);
                 young = rest;
-                folders = new Reunion(rest.queue())
+                folders = new FolderReconciler(rest.queue())
                         .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()));
                 mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;
@@ -555,7 +562,7 @@ public final class TakeOver {
          * reported as a possible loss.
          */
         private Future<?> createLiveLogs() {
-            return MarkedKeys.create(
+            return RestoredKeys.create(
                     liveLog,
                     Objects.requireNonNull(restore).watermarks(),
                     stream -> Objects.requireNonNull(young).queue().catalog().has(stream)
@@ -591,7 +598,7 @@ public final class TakeOver {
     }
 
     /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
-    private Found.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
+    private OpenedState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
@@ -602,7 +609,7 @@ public final class TakeOver {
                 ? read
                 : queue(data);
         shared.queue().admit(hasQueue());
-        QueueSuccession queue = new QueueSuccession(shared.queue());
+        QueueCatchUp queue = new QueueCatchUp(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
         List<StreamRecord> rest = new ArrayList<>(
                 known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), machine.store(url())));
@@ -612,6 +619,6 @@ public final class TakeOver {
         Set<Generation> registered = Stream.concat(shared.own().stream(), known.all().stream())
                 .map(record -> record.id().generation())
                 .collect(Collectors.toSet());
-        return new Found.Young(shared.queue(), shared.own(), registered, queue.newest());
+        return new OpenedState.Young(shared.queue(), shared.own(), registered, queue.newest());
     }
 }

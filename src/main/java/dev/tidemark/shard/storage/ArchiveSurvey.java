@@ -3,7 +3,7 @@ package dev.tidemark.shard.storage;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.fold.Orphans;
+import dev.tidemark.fold.StartupFolds;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * processes have left in Redis. No round waits for the reading of files' headers ({@link Archive#heads}); a folder with
  * unread headers is checked again once a second. One event loop; the checks run on workers.
  */
-final class ArchiveSurvey implements Orphans.Ports {
+final class ArchiveSurvey implements StartupFolds.Ports {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveSurvey.class);
 
     /** Number of archives that are checked before a pause. */
@@ -45,7 +45,7 @@ final class ArchiveSurvey implements Orphans.Ports {
     /** Delay before the events of killed processes are folded, so that the first clients' streams are opened first. */
     private static final long ORPHANS_MS = 2_000;
 
-    private final Storage.Ground ground;
+    private final Storage.Dependencies ground;
     private final StreamStore store;
     private final Folds fold;
     private final RetentionVerticle retention;
@@ -56,7 +56,7 @@ final class ArchiveSurvey implements Orphans.Ports {
     /** The streams that a worker is checking. */
     private final Set<StreamId> looking = ConcurrentHashMap.newKeySet();
 
-    ArchiveSurvey(Storage.Ground ground, StreamStore store, Folds fold, RetentionVerticle retention) {
+    ArchiveSurvey(Storage.Dependencies ground, StreamStore store, Folds fold, RetentionVerticle retention) {
         this.ground = ground;
         this.store = store;
         this.fold = fold;
@@ -96,8 +96,8 @@ final class ArchiveSurvey implements Orphans.Ports {
                                 ? Future.succeededFuture()
                                 : ground.work().onWorker(() -> finishLooks(directory)));
         List<LiveStream> known = List.copyOf(streams);
-        Orphans orphans = new Orphans(ground.liveLog(), ground.liveLog(), this, ground.clock());
-        ground.vertx().setTimer(ORPHANS_MS, timer -> orphans.lookAt(known));
+        StartupFolds orphans = new StartupFolds(ground.liveLog(), ground.liveLog(), this, ground.clock());
+        ground.vertx().setTimer(ORPHANS_MS, timer -> orphans.start(known));
     }
 
     /**
@@ -167,8 +167,8 @@ final class ArchiveSurvey implements Orphans.Ports {
         }
         boolean lost = false;
         try {
-            lost = store.look(stream.record());
-            if (archives.hasUnfinishedLook(stream.id())) {
+            lost = store.checkFiles(stream.record());
+            if (archives.hasUnfinishedCheck(stream.id())) {
                 addUnfinished(stream.id());
             }
         } catch (ArchiveException e) {
@@ -182,7 +182,7 @@ final class ArchiveSurvey implements Orphans.Ports {
     }
 
     private void tellOfMissingFiles() {
-        int count = archives.troubles().all().size();
+        int count = archives.faults().all().size();
         if (count > 0) {
             LOG.warn(
                     "{} files of archives are missing or damaged: the rest is served, readers are told of the gaps",
@@ -200,7 +200,7 @@ final class ArchiveSurvey implements Orphans.Ports {
 
     @Override
     public void foldIn(LiveStream stream, long delayMs) {
-        retention.lookIn(stream, delayMs);
+        retention.checkIn(stream, delayMs);
     }
 
     @Override

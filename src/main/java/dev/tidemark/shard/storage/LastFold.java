@@ -10,7 +10,7 @@ import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.ShardIds;
-import dev.tidemark.shard.state.Found;
+import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierStop;
@@ -43,7 +43,7 @@ public final class LastFold {
 
     private final Vertx vertx;
     private final Clock clock;
-    private final Found found;
+    private final OpenedState found;
     private final Collection<KeeperStream> streams;
     private final KeeperGroup keepers;
     private final FoldWorkers fold;
@@ -54,7 +54,7 @@ public final class LastFold {
     private final Set<String> unchecked = new ConcurrentSkipListSet<>();
 
     /** @param streams a live view */
-    LastFold(Storage.Ground ground, Collection<KeeperStream> streams, FoldWorkers fold, StreamStore store) {
+    LastFold(Storage.Dependencies ground, Collection<KeeperStream> streams, FoldWorkers fold, StreamStore store) {
         vertx = ground.vertx();
         clock = ground.clock();
         found = ground.found();

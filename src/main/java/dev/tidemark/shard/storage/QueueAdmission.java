@@ -19,7 +19,7 @@ import org.slf4j.event.Level;
 final class QueueAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(QueueAdmission.class);
 
-    private final Storage.Ground ground;
+    private final Storage.Dependencies ground;
     private final SharedQueue queue;
     private final StreamDirectory streams;
     private final Context context;
@@ -30,7 +30,7 @@ final class QueueAdmission {
     /** True once a refusal was logged. */
     private boolean told;
 
-    QueueAdmission(Storage.Ground ground, StreamDirectory streams, Runnable begun) {
+    QueueAdmission(Storage.Dependencies ground, StreamDirectory streams, Runnable begun) {
         this.ground = ground;
         this.streams = streams;
         this.begun = begun;

@@ -40,7 +40,7 @@ final class RedisRecords implements RecordStore {
 
     /** @param afterRemoval adds the tier's part to the removal of a stream from this node */
     RedisRecords(
-            Storage.Ground ground,
+            Storage.Dependencies ground,
             RecordStore local,
             Supplier<StreamDirectory> streams,
             BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval,
@@ -102,10 +102,10 @@ final class RedisRecords implements RecordStore {
     }
 
     @Override
-    public Future<Void> bury(StreamRecord record) {
+    public Future<Void> markDeleted(StreamRecord record) {
         String text = RecordText.file(record.tombstone());
-        return written(() -> liveLog.bury(record.id(), text), false)
-                .compose(buried -> local.bury(record)
+        return written(() -> liveLog.storeTombstone(record.id(), text), false)
+                .compose(buried -> local.markDeleted(record)
                         .recover(failure -> written(() -> liveLog.dropTombstone(record.id()), true)
                                 .compose(undone -> Future.failedFuture(failure))))
                 .onSuccess(buried -> tombstones.put(record.id(), text));
@@ -124,7 +124,7 @@ final class RedisRecords implements RecordStore {
     /** Stores this owner's tombstones once more. One that is dropped meanwhile may stay, and the next owner drops it again. */
     Future<?> buryAgain() {
         return Future.join(tombstones.entrySet().stream()
-                .map(one -> liveLog.bury(one.getKey(), one.getValue()))
+                .map(one -> liveLog.storeTombstone(one.getKey(), one.getValue()))
                 .toList());
     }
 

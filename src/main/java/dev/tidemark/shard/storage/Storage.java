@@ -5,17 +5,17 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
-import dev.tidemark.erase.Places;
+import dev.tidemark.erase.ErasureTargets;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
-import dev.tidemark.fold.FoldFigures;
+import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.ArchivedState;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.ManagedLiveLog;
 import dev.tidemark.read.audit.Audits;
-import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.retention.TierRules;
@@ -25,16 +25,16 @@ import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.DiskWatch;
-import dev.tidemark.shard.LastOwner;
+import dev.tidemark.shard.FinalStop;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.TierWait;
-import dev.tidemark.shard.interim.BeyondRedis;
-import dev.tidemark.shard.state.Found;
+import dev.tidemark.shard.interim.InterimLimits;
+import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.spread.ArchiveCalls;
+import dev.tidemark.stream.AdoptedKeyState;
 import dev.tidemark.stream.Folds;
-import dev.tidemark.stream.KeyNote;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
@@ -48,19 +48,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *  OnDisk      fold and archives                 a single server
- *  WithTier    OnDisk, and uploads               a single server with a tier
- *  WithEnds    WithTier, and the ends in Redis   a cluster's owner
- *  FromRedis   the ends alone                    an interim owner
+ *  TieredStorage    OnDisk, and uploads               a single server with a tier
+ *  ClusterStorage    TieredStorage, and the ends in Redis   a cluster's owner
+ *  InterimStorage   the ends alone                    an interim owner
  * </pre>
  *
  * The default methods suit a storage that has no tier. Start and stop run on the shard's context, the rest on any thread.
  */
-public interface Storage extends LastOwner {
+public interface Storage extends FinalStop {
     /** The parts of a shard that are created before its storage. */
-    record Ground(
+    record Dependencies(
             Machine machine,
             ShardOptions options,
-            Found found,
+            OpenedState found,
             FormatGate formats,
             ShardIds ids,
             KeeperGroup keepers,
@@ -88,7 +88,7 @@ public interface Storage extends LastOwner {
 
     RecordStore records();
 
-    KeyNote.Store keyNotes();
+    AdoptedKeyState.Store keyNotes();
 
     Folds folds();
 
@@ -104,7 +104,7 @@ public interface Storage extends LastOwner {
     ArchiveReader reader(LiveStream stream);
 
     /** The workers for reads that need another machine. {@code near} has the workers for reads from this disk. */
-    Workers farWorkers(Workers near);
+    Workers tierWorkers(Workers near);
 
     // ---- start
 
@@ -125,12 +125,12 @@ public interface Storage extends LastOwner {
      * Lists the tier before clients are served, so that reads of old events find it. Fails if the shard can't run with
      * the tier in this state.
      */
-    default Future<?> firstLook() {
+    default Future<?> firstListing() {
         return Future.succeededFuture();
     }
 
     /** Starts the job that lets young streams become idle. Running the result stops it. */
-    Runnable beginRest(LifeRound lives, EventLoop loop);
+    Runnable startIdling(LifetimeRound lives, EventLoop loop);
 
     /** Starts the background work. */
     void beginWork(Audits audits);
@@ -138,34 +138,34 @@ public interface Storage extends LastOwner {
     // ---- waiting until events would survive a loss of Redis
 
     /** Completes when a stream's events up to a position count as archived, and the watermark shows that. */
-    Future<Void> keep(LiveStream stream, Position through);
+    Future<Void> awaitDurable(LiveStream stream, Position through);
 
-    /** Like {@link #keep}, up to the frontier. Returns a watermark that no later response falls below. */
-    Future<Position> keepAll(LiveStream stream);
+    /** Like {@link #awaitDurable}, up to the frontier. Returns a watermark that no later response falls below. */
+    Future<Position> awaitAllDurable(LiveStream stream);
 
-    /** Like {@link #keepAll}, for a client that asks for a fold. */
+    /** Like {@link #awaitAllDurable}, for a client that asks for a fold. */
     default Future<Position> foldNow(LiveStream stream) {
-        return keepAll(stream);
+        return awaitAllDurable(stream);
     }
 
     /** The position up to which both archive and tier have a stream. */
-    default Position kept(LiveStream stream) {
+    default Position durableThrough(LiveStream stream) {
         return folds().status(stream).watermark();
     }
 
-    /** See {@link dev.tidemark.group.JournalLog#hold}. */
+    /** See {@link dev.tidemark.group.JournalLog#pinSnapshot}. */
     default Future<Boolean> hold(LiveStream journal, Position first) {
         return Future.succeededFuture(true);
     }
 
     /** The locations from which erased events must be swept. Null for an interim owner, which erases nothing. */
-    default @Nullable Places newPlaces() {
+    default @Nullable ErasureTargets newPlaces() {
         return null;
     }
 
     // ---- metrics
 
-    FoldFigures foldFigures();
+    FoldMetrics foldMetrics();
 
     /** Bytes on disk that belong to no stream that is awake. */
     default long sharedBytes() {
@@ -183,7 +183,7 @@ public interface Storage extends LastOwner {
 
     /** The sizes of a member of a spread stream, for its pruning. */
     default Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
-        return Future.failedFuture(BeyondRedis.needsTier(stream.name()));
+        return Future.failedFuture(InterimLimits.needsTier(stream.name()));
     }
 
     // ---- a stop after which another owner continues; HandOver.Ports describes the steps
@@ -220,10 +220,10 @@ public interface Storage extends LastOwner {
     // ---- a stop without a next owner
 
     /** Waits for the appends in progress, folds every stream that was used, and copies the rest to the tier. */
-    Future<?> foldRest(long timeoutMs);
+    Future<?> foldRemaining(long timeoutMs);
 
     /**
-     * Closes the archives, once keepers and folds have ended. If {@link #foldRest} has left nothing, records a clean
+     * Closes the archives, once keepers and folds have ended. If {@link #foldRemaining} has left nothing, records a clean
      * stop: on disk, and in the tier, so that a start from there reports no loss.
      */
     Future<?> close();

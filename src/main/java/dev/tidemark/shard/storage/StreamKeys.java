@@ -37,10 +37,10 @@ record StreamKeys(LiveLog liveLog, Function<KeeperStream, Future<Void>> beforeRe
     }
 
     @Override
-    public Future<Void> rest(KeeperStream stream, Position watermark) {
+    public Future<Void> unregister(KeeperStream stream, Position watermark) {
         StreamId id = stream.id();
         return beforeRest.apply(stream).compose(noted -> switch (left.apply(stream)) {
-            case NOTHING -> liveLog.rest(id, watermark);
+            case NOTHING -> liveLog.removeIdleKeys(id, watermark);
             case KEYS -> liveLog.trim(stream.stripe(0), watermark.next()).compose(trimmed -> liveLog.leaveRegistry(id));
             case ENTRIES -> liveLog.leaveRegistry(id);
         });

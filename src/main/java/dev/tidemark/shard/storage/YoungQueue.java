@@ -18,12 +18,12 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.retention.IdleRound;
-import dev.tidemark.retention.LifeRound;
+import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.ShardIds;
-import dev.tidemark.shard.state.Found;
+import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.owner.TierUpload;
 import dev.tidemark.tier.sync.TierSync;
@@ -63,8 +63,8 @@ final class YoungQueue {
      */
     private static final int MOVES_AT_ONCE = 2;
 
-    private final Storage.Ground ground;
-    private final Found found;
+    private final Storage.Dependencies ground;
+    private final OpenedState found;
     private final SharedQueue queue;
     private final LiveLog liveLog;
     /** Null if there will be no queue. */
@@ -76,7 +76,7 @@ final class YoungQueue {
     /** Jobs that start once the queue exists; a small server never gets one. On the shard's context. */
     private final List<Runnable> withQueue = new ArrayList<>();
 
-    YoungQueue(Storage.Ground ground) {
+    YoungQueue(Storage.Dependencies ground) {
         this.ground = ground;
         found = ground.found();
         queue = found.young().queue();
@@ -125,7 +125,7 @@ final class YoungQueue {
         TierSync.Options tier = ground.options().tier();
         IdleStreams all = IdleStreams.of(directory, queue.catalog(), keys, ids.ids);
         all.leaveDiskAfter(tier == null ? Units.NONE : tier.localMaxAgeMs());
-        all.haveLongFiles(ground.options().fileBytes());
+        all.setFileBytes(ground.options().fileBytes());
         idle = all;
         if (queue.exists()) {
             LOG.info("streams in the shared queue: {}", all.count());
@@ -142,19 +142,19 @@ final class YoungQueue {
     /** Wakes the streams of a measured prefix, because only streams that are awake have metrics. */
     private void wakeAll(String prefix) {
         for (StreamRecord stream : queue.catalog().streamsWith(prefix)) {
-            if (!stream.id().name().isJournal() && !restsEarly(stream.id())) {
+            if (!stream.id().name().isJournal() && !idlesWithoutKeys(stream.id())) {
                 var unused = idle().wake(stream.id());
             }
         }
     }
 
     /** True if the operator has chosen a size for young streams, and this one has no folder. It then has no metrics and keeps no keys. */
-    boolean restsEarly(StreamId stream) {
+    boolean idlesWithoutKeys(StreamId stream) {
         return !queue.options().isAuto() && !queue.catalog().hasFolder(stream);
     }
 
     /** Starts the job that lets streams become idle. Running the result stops it. */
-    Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifeRound lives, EventLoop loop) {
+    Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifetimeRound lives, EventLoop loop) {
         if (!isPossible()) {
             return () -> {};
         }
@@ -176,7 +176,7 @@ final class YoungQueue {
         return () -> Optional.ofNullable(round).ifPresent(IdleRound::stop);
     }
 
-    /** See {@link IdleRound.Archives#hasForGood}. */
+    /** See {@link IdleRound.Archives#isDurable}. */
     boolean hasForGood(StreamId id, SafeMark copied) {
         return queue.catalog().isSettled(id) && isCopied(id, copied);
     }
@@ -235,12 +235,12 @@ final class YoungQueue {
         work.every(
                 BEAT_MS,
                 "the shared queue can't be tended",
-                () -> work.untilDone(() -> tend(prunable, ground.disk().spareBytes())));
+                () -> work.untilDone(() -> runUpkeep(prunable, ground.disk().spareBytes())));
         work.every(BEAT_MS, "the shared queue can't be named in Redis", this::register);
         work.every(
                 BackgroundWork.OFTEN_MS,
                 "the tier isn't compared with folders",
-                () -> work.onWorker(queue.moves()::lookAtTier));
+                () -> work.onWorker(queue.moves()::checkTier));
         for (int i = 0; i < MOVES_AT_ONCE; i++) {
             work.every(BackgroundWork.OFTEN_MS, "streams can't move to their folders", () -> {
                 Promise<Void> done = Promise.promise();
@@ -286,7 +286,7 @@ final class YoungQueue {
      */
     private Future<?> register() {
         StreamRecord own = found.young().own().get(0);
-        return isRegistered || ground.ids().ids.highMs() <= 0
+        return isRegistered || ground.ids().ids.limitMs() <= 0
                 ? Future.succeededFuture()
                 : liveLog.register(own.id(), RecordText.description(own))
                         .onSuccess(named -> isRegistered = true)
@@ -297,11 +297,11 @@ final class YoungQueue {
 
     private void planAll() {
         queue.catalog().sortNames();
-        idle().planAll();
+        idle().scheduleWakeUps();
     }
 
     /** See {@link QueueUpkeep#tend}. */
-    private boolean tend(SafeMark prunable, long spareBytes) {
+    private boolean runUpkeep(SafeMark prunable, long spareBytes) {
         if (queue.upkeep().takeLoss()) {
             noteLoss();
         }
@@ -311,8 +311,8 @@ final class YoungQueue {
     private void noteLoss() {
         StreamRecord own = found.young().own().get(0);
         try {
-            SharedFiles.noteLoss(found.archive().stream(own).path());
-            var unused = found.archive().look(own);
+            SharedFiles.writeLossMarker(found.archive().stream(own).path());
+            var unused = found.archive().quickCheck(own);
         } catch (IOException e) {
             LOG.error("the shared queue has lost events, and that can't be noted for health: {}", e.getMessage());
         }
@@ -326,9 +326,9 @@ final class YoungQueue {
                         found.archive().stream(own).path(),
                         Objects.requireNonNull(queue.inTier().entries()).earliest());
             }
-            var unused = found.archive().look(own);
+            var unused = found.archive().quickCheck(own);
         }
-        queue.upkeep().prove();
+        queue.upkeep().verify();
     }
 
     // ---- the tier, which copies the queue like one stream

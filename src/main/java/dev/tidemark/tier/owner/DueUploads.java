@@ -26,7 +26,7 @@ final class DueUploads {
     record Waiting(long sinceNs, long number, StreamUpload stream) {}
 
     private final Clock clock;
-    private final TierFigures figures;
+    private final TierMetrics figures;
     private final long maxLagNs;
     private final int uploadsPerMinute;
     private final NavigableSet<Waiting> line;
@@ -35,7 +35,7 @@ final class DueUploads {
     private long countedNs;
     private long pausesUntilNs;
 
-    DueUploads(Clock clock, Tier.Pace pace, TierFigures figures) {
+    DueUploads(Clock clock, Tier.Pace pace, TierMetrics figures) {
         this.clock = clock;
         this.figures = figures;
         maxLagNs = pace.maxLagMs() * 1_000_000;

@@ -1,7 +1,7 @@
 package dev.tidemark.tier.owner;
 
 import dev.tidemark.archive.ArchiveCopy;
-import dev.tidemark.archive.PlainParts;
+import dev.tidemark.archive.UnpackedParts;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.segment.Segment;
@@ -23,7 +23,7 @@ final class PlainSegment implements Supplier<byte[]> {
     private final SegmentCache cache;
     private final ObjectStore.Stored object;
     private final List<SegmentCodec.Block> written = new ArrayList<>();
-    private PlainParts parts = new PlainParts(new byte[0]);
+    private UnpackedParts parts = new UnpackedParts(new byte[0]);
     private int next;
     private long length;
     private boolean ended;
@@ -47,7 +47,7 @@ final class PlainSegment implements Supplier<byte[]> {
     private byte[] piece() throws IOException {
         Segment segment = cache.segment(object);
         while (!parts.hasNext() && next < segment.blocks()) {
-            parts = new PlainParts(cache.block(segment, next++));
+            parts = new UnpackedParts(cache.block(segment, next++));
         }
         if (!parts.hasNext()) {
             ended = true;

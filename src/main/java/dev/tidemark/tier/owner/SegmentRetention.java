@@ -6,7 +6,7 @@ import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentCodec;

@@ -3,7 +3,7 @@ package dev.tidemark.tier.owner;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.ParallelRequests;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -55,7 +55,7 @@ public final class ShardRecords {
      */
     public List<StreamRecord> rest(Predicate<StreamId> isRestored, ObjectStore store) throws IOException {
         List<StreamRecord> rest = new ArrayList<>();
-        SideBySide.run(
+        ParallelRequests.run(
                 store,
                 known.values().stream()
                         .filter(record -> !isRestored.test(record.id()))

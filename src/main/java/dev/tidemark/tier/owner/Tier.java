@@ -38,7 +38,7 @@ public final class Tier {
 
     public final TierUpload upload;
     public final TierSweep sweep;
-    public final TierFigures figures;
+    public final TierMetrics figures;
 
     /**
      * The rules for uploads.
@@ -65,10 +65,10 @@ public final class Tier {
             Consumer<StreamId> moved,
             Clock clock) {
         this.owner = owner;
-        showsOnlyCopied = owner.isAppointed();
+        showsOnlyCopied = owner.isOfCluster();
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
-        figures = new TierFigures(clock, pace.maxLagMs());
+        figures = new TierMetrics(clock, pace.maxLagMs());
         objects = new TierObjects(store, index, owner, data, sources::format, clock, figures);
         sweep = new TierSweep(objects, index);
         upload = new TierUpload(objects, sources, moved, clock, pace, figures);

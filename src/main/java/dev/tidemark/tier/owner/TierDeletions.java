@@ -2,7 +2,7 @@ package dev.tidemark.tier.owner;
 
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.ParallelRequests;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -31,9 +31,9 @@ final class TierDeletions {
     private static final long RETRY_NS = 30_000_000_000L;
 
     private final ObjectStore store;
-    private final OwnerLook look;
+    private final OwnershipCheck look;
     private final Clock clock;
-    private final TierFigures figures;
+    private final TierMetrics figures;
 
     private final Deque<Deletion> due = new ConcurrentLinkedDeque<>();
     /** Replaced segments and failed deletions, the first that becomes due at the head. */
@@ -47,7 +47,7 @@ final class TierDeletions {
 
     private record Tried(Deletion deletion, @Nullable IOException failure) {}
 
-    TierDeletions(ObjectStore store, OwnerLook look, Clock clock, TierFigures figures) {
+    TierDeletions(ObjectStore store, OwnershipCheck look, Clock clock, TierMetrics figures) {
         this.store = store;
         this.look = look;
         this.clock = clock;
@@ -94,11 +94,11 @@ final class TierDeletions {
                 wave.add(due.remove());
             }
             int laterBefore = later.size();
-            SideBySide.run(store, wave, this::attempt, this::ended);
+            ParallelRequests.run(store, wave, this::attempt, this::ended);
             if (later.size() - laterBefore == wave.size()) {
                 return false;
             }
-            size = Math.min(SideBySide.THREADS, 2 * size);
+            size = Math.min(ParallelRequests.THREADS, 2 * size);
         }
         return !due.isEmpty();
     }

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores and removes the tier's objects for the server that owns it. Their names contain the epoch of the {@link
  * TierOwner}, so an old server that comes back overwrites nothing. A new segment counts only after a check of the
- * ownership ({@link OwnerLook}). No object is removed before its replacement is stored. Calls block. A stream's methods
+ * ownership ({@link OwnershipCheck}). No object is removed before its replacement is stored. Calls block. A stream's methods
  * run on one thread at a time, and all others on the uploading thread.
  */
 class TierObjects {
@@ -66,14 +66,14 @@ class TierObjects {
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
-    private final TierFigures figures;
+    private final TierMetrics figures;
     /** The marker file that exists if the data directory lacks events that only the tier has. */
     private final Path needed;
 
     private final IntSupplier youngFormat;
     private final Clock clock;
 
-    final OwnerLook look;
+    final OwnershipCheck look;
     final TierWriter writer;
     final TierRecords records;
     final TierDeletions deletions;
@@ -119,7 +119,7 @@ class TierObjects {
             Path data,
             IntSupplier youngFormat,
             Clock clock,
-            TierFigures figures) {
+            TierMetrics figures) {
         this.youngFormat = youngFormat;
         this.store = store;
         this.index = index;
@@ -127,7 +127,7 @@ class TierObjects {
         this.needed = data.resolve(Tier.NEEDED);
         this.clock = clock;
         this.figures = figures;
-        look = new OwnerLook(owner, clock);
+        look = new OwnershipCheck(owner, clock);
         writer = new TierWriter(store, look, data);
         deletions = new TierDeletions(store, look, clock, figures);
         records = new TierRecords(store, writer, deletions);
@@ -148,7 +148,7 @@ class TierObjects {
                             + " mounted, or tier.url was changed. If they aren't needed any more, remove " + needed);
         }
         writer.begin(owner.begin(newest));
-        owner.remember();
+        owner.recordOwnership();
         Map<StreamObjects, List<Part>> parts = new HashMap<>();
         Map<StreamObjects, Position> pruned = new HashMap<>();
         TierListing listing = owner.listForUploads();
@@ -167,7 +167,7 @@ class TierObjects {
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
             SegmentChain segments =
-                    SegmentChain.of(all, owner.isAppointed()).behind(pruned.getOrDefault(stream, Position.ZERO));
+                    SegmentChain.of(all, owner.isOfCluster()).afterPruning(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
             Set<Part> used = new HashSet<>(segments.parts());
             for (Part one : all) {
@@ -202,7 +202,7 @@ class TierObjects {
     }
 
     void leave(StopMark mark) throws IOException {
-        owner.leave(mark);
+        owner.markCleanStop(mark);
     }
 
     /** Id of the last event that the tier has; {@link Position#ZERO} if there is none. */
@@ -256,7 +256,7 @@ class TierObjects {
 
     /** Begins the removal of a deleted stream. */
     void bury(StreamId stream) throws IOException {
-        records.bury(stream, owner.isAppointed() ? tombstones : null);
+        records.storeTombstone(stream, owner.isOfCluster() ? tombstones : null);
         index.forget(stream);
         feet.remove(StreamObjects.of(stream));
     }

@@ -96,7 +96,7 @@ final class TierRecords {
      *
      * @param lasting gets a tombstone that stays longer; null on a single server
      */
-    void bury(StreamId stream, @Nullable Tombstones lasting) throws IOException {
+    void storeTombstone(StreamId stream, @Nullable Tombstones lasting) throws IOException {
         if (buried.contains(stream)) {
             return;
         }

@@ -8,8 +8,8 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ClusterTier;
+import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.ProgressLog;
-import dev.tidemark.tier.SideBySide;
 import dev.tidemark.tier.StopMark;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Copies folded events from the archives to the tier. Each periodic round, a {@link #beat}, checks the streams that may
+ * Copies folded events from the archives to the tier. Each periodic round, a {@link #runRound}, checks the streams that may
  * have changed, and uploads the {@link DueUploads}. A stream's <i>turn</i> is a run of a few segments.
  *
  * <p>Streams are uploaded in parallel, one segment each, and one check of the ownership then confirms all these
@@ -73,7 +73,7 @@ public final class TierUpload {
     private final Map<StreamId, StreamUpload> streams = new HashMap<>();
 
     /** Streams that the next round checks in any case, because they have work left or their last step has failed. */
-    private final Set<StreamUpload> again = new LinkedHashSet<>();
+    private final Set<StreamUpload> toRecheck = new LinkedHashSet<>();
 
     /** See {@link StreamUpload#uncompared}. */
     private final Set<StreamUpload> uncompared = new LinkedHashSet<>();
@@ -84,7 +84,7 @@ public final class TierUpload {
     /** Deleted streams that have their tombstones, until {@link #remove} has reported that nothing else is left. */
     private final Set<StreamId> buried = new HashSet<>();
 
-    private final TierFigures figures;
+    private final TierMetrics metrics;
 
     private volatile boolean stopped;
 
@@ -195,23 +195,23 @@ public final class TierUpload {
             Consumer<StreamId> moved,
             Clock clock,
             Tier.Pace pace,
-            TierFigures figures) {
+            TierMetrics metrics) {
         this.objects = objects;
         this.sources = sources;
         this.moved = moved;
         this.clock = clock;
-        due = new DueUploads(clock, pace, figures);
+        due = new DueUploads(clock, pace, metrics);
         this.filesLeave = pace.filesLeave();
-        this.figures = figures;
+        this.metrics = metrics;
         retryAtNs = clock.monotonicNs();
     }
 
     /**
-     * Runs one round, which uploads the due streams. Never fails: {@link #figures} reports any trouble.
+     * Runs one round, which uploads the due streams. Never fails: {@link #metrics} reports any trouble.
      *
      * @param everything true to upload whatever the tier lacks, however little that is
      */
-    public void beat(boolean everything) {
+    public void runRound(boolean everything) {
         if (clock.monotonicNs() - retryAtNs >= 0) {
             run(sources::next, everything);
         }
@@ -221,20 +221,20 @@ public final class TierUpload {
     public void finish() {
         long before;
         do {
-            before = figures.segments();
+            before = metrics.segments();
             run(
                     () -> {
                         Visit changed = sources.next();
                         return new Visit(sources.all(), changed.deleted, changed.idle, changed.isAll);
                     },
                     true);
-        } while (!stopped && !figures.isReached() && figures.segments() > before);
+        } while (!stopped && !metrics.isReached() && metrics.segments() > before);
         due.pause();
     }
 
     /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
     public void finishDeleting() throws IOException {
-        boolean more = figures.isReached();
+        boolean more = metrics.isReached();
         while (more && !stopped && objects.records.areBeingRemoved()) {
             more = objects.deletions.turn();
         }
@@ -243,11 +243,11 @@ public final class TierUpload {
     /**
      * Uploads the folded events of some streams at once, because they can't wait. The safe marks show how far that got.
      */
-    public void now(Collection<Source> urgent) throws IOException {
+    public void uploadNow(Collection<Source> urgent) throws IOException {
         try {
             failures.clear();
             load();
-            List<StreamUpload> behind = new ArrayList<>(look(urgent));
+            List<StreamUpload> behind = new ArrayList<>(checkSources(urgent));
             storeRecords(behind);
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
@@ -256,7 +256,7 @@ public final class TierUpload {
             }
             throwIfAnyFailed();
         } finally {
-            figures.asks(false);
+            metrics.asks(false);
         }
     }
 
@@ -290,7 +290,7 @@ public final class TierUpload {
             Position end = queue.archive().get().readableThrough();
             if (end.isAfter(objects.through(queue.id()))) {
                 objects.look.now();
-                upload(look(List.of(queue)), true, true);
+                upload(checkSources(List.of(queue)), true, true);
                 if (!has(queue.id(), end)) {
                     throwIfAnyFailed();
                     throw new IOException("the shared queue can't be copied");
@@ -336,7 +336,7 @@ public final class TierUpload {
         if (stopped) {
             return;
         }
-        figures.asks(true);
+        metrics.asks(true);
         try {
             failures.clear();
             // The visit comes first, so that the changes don't pile up while the tier can't be listed.
@@ -350,8 +350,8 @@ public final class TierUpload {
                 sources.lacking().forEach(this::add);
                 knowsIdle = true;
             }
-            List<StreamUpload> some = due.take(lookAt(List.copyOf(again)), everything);
-            again.addAll(some);
+            List<StreamUpload> some = due.take(checkUploads(List.copyOf(toRecheck)), everything);
+            toRecheck.addAll(some);
             due.tellLag();
             if (everything && !some.isEmpty()) {
                 objects.look.now();
@@ -362,7 +362,7 @@ public final class TierUpload {
             bury(deleted);
             gone.clear();
             deleted.forEach(buried::remove);
-            again.removeIf(stream ->
+            toRecheck.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
             // The first round skips this work, because clients wait for it.
             if (!first && !stopped) {
@@ -370,25 +370,26 @@ public final class TierUpload {
                 var unusedMore = objects.deletions.turn();
             }
             throwIfAnyFailed();
-            figures.good();
+            metrics.good();
             retryNs = RETRY_NS_MIN;
         } catch (IOException e) {
-            if (figures.isReached()) {
+            if (metrics.isReached()) {
                 LOG.warn("the tier can't be written, everything is tried again: {}", e.getMessage());
             }
-            figures.failed(String.valueOf(e.getMessage()));
+            metrics.failed(String.valueOf(e.getMessage()));
             retryAtNs = clock.monotonicNs() + retryNs;
             retryNs = Math.min(RETRY_NS_MAX, 2 * retryNs);
         } finally {
             due.tellLag();
-            figures.asks(false);
+            metrics.asks(false);
         }
     }
 
     /** Runs a step for each stream, in parallel. Returns the streams whose step has succeeded. */
     private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
         List<StreamUpload> good = new ArrayList<>();
-        SideBySide.run(objects.store(), some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
+        ParallelRequests.run(
+                objects.store(), some, stream -> attempt(stream, step), ended -> ended.ifPresent(good::add));
         return good;
     }
 
@@ -399,7 +400,7 @@ public final class TierUpload {
         try {
             step.run(stream);
             stream.failed = 0;
-            figures.asks(true);
+            metrics.asks(true);
             return Optional.of(stream);
         } catch (IOException e) {
             stream.failed++;
@@ -422,8 +423,8 @@ public final class TierUpload {
     // ---- what is due
 
     /** Finds out what the tier lacks of some streams. Most of them need no request for that. */
-    private List<StreamUpload> look(Collection<Source> some) throws IOException {
-        return lookAt(some.stream().map(this::add).toList());
+    private List<StreamUpload> checkSources(Collection<Source> some) throws IOException {
+        return checkUploads(some.stream().map(this::add).toList());
     }
 
     @CanIgnoreReturnValue
@@ -431,11 +432,11 @@ public final class TierUpload {
         StreamUpload stream = streams.computeIfAbsent(
                 source.id(), id -> new StreamUpload(source, objects, filesLeave, sources::pruned));
         stream.source = source;
-        again.add(stream);
+        toRecheck.add(stream);
         return stream;
     }
 
-    private List<StreamUpload> lookAt(List<StreamUpload> all) throws IOException {
+    private List<StreamUpload> checkUploads(List<StreamUpload> all) throws IOException {
         List<StreamUpload> unsettled = new ArrayList<>();
         for (StreamUpload stream : all) {
             if (stream.isSettled()) {
@@ -488,7 +489,7 @@ public final class TierUpload {
         int done = 0;
         for (boolean large : List.of(false, true)) {
             List<StreamUpload> all = bySize.getOrDefault(large, List.of());
-            int atOnce = large ? SideBySide.LARGE_THREADS : CONFIRMED_MAX;
+            int atOnce = large ? ParallelRequests.LARGE_THREADS : CONFIRMED_MAX;
             for (int from = 0; from < all.size(); from += atOnce) {
                 List<StreamUpload> left = all.subList(from, Math.min(all.size(), from + atOnce));
                 int size = left.size();
@@ -556,7 +557,7 @@ public final class TierUpload {
         if (stream != null) {
             stream.behindSinceNs = 0;
             due.note(stream);
-            again.remove(stream);
+            toRecheck.remove(stream);
             uncompared.remove(stream);
         }
     }
@@ -576,7 +577,7 @@ public final class TierUpload {
             }
             copyQueue();
             objects.look.now();
-            SideBySide.run(
+            ParallelRequests.run(
                     objects.store(),
                     fresh,
                     stream -> {

@@ -14,14 +14,14 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class TierWriter {
     private final ObjectStore store;
-    private final OwnerLook look;
+    private final OwnershipCheck look;
     private final Path data;
     private final AtomicLong files = new AtomicLong();
     private volatile long epoch;
     /** The newest format that the store is known to be marked with; guarded by this. */
     private int admitted = 1;
 
-    TierWriter(ObjectStore store, OwnerLook look, Path data) {
+    TierWriter(ObjectStore store, OwnershipCheck look, Path data) {
         this.store = store;
         this.look = look;
         this.data = data;

@@ -249,12 +249,12 @@ final class TieredArchive implements ArchiveReader {
     }
 
     @Override
-    public boolean isFar(Position after) {
+    public boolean isRemote(Position after) {
         return after.isBefore(localBegin());
     }
 
     @Override
-    public boolean isFar(Position before, Position from) {
+    public boolean isRemote(Position before, Position from) {
         Position begin = localBegin();
         // A page that finds a local event ends with the local files.
         return !begin.equals(Position.ZERO)
@@ -384,7 +384,7 @@ final class TieredArchive implements ArchiveReader {
     /** The block of the copy that has the first event above a position; null if that is damaged. */
     private byte @Nullable [] blockAfter(Position after) {
         SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
-        CopiedBlocks.Place place = blocks.placeAfter(after);
+        CopiedBlocks.Address place = blocks.addressAfter(after);
         return place == null ? null : blocks.read(place);
     }
 

@@ -3,7 +3,7 @@ package dev.tidemark.tier.owner;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.SideBySide;
+import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -89,7 +89,7 @@ public final class Tombstones {
                 untimed.add(object.name());
             }
         }
-        SideBySide.run(
+        ParallelRequests.run(
                 store,
                 untimed,
                 name -> {

@@ -79,6 +79,6 @@ public final class UploadedQueue implements QueueCopy {
                     "the copy of the shared queue at tier.url can't be read: " + e.getMessage(),
                     e);
         }
-        return SegmentChain.of(parts, false).behind(pruned);
+        return SegmentChain.of(parts, false).afterPruning(pruned);
     }
 }

@@ -40,7 +40,7 @@ public final class SegmentBlocks implements CopiedBlocks {
     }
 
     @Override
-    public @Nullable Place placeAfter(Position position) {
+    public @Nullable Address addressAfter(Position position) {
         int low = 0;
         int high = segments.parts().size();
         while (low < high) {
@@ -61,27 +61,27 @@ public final class SegmentBlocks implements CopiedBlocks {
                 && !segment.last(block).isAfter(position)) {
             block++;
         }
-        return new Place(low, block);
+        return new Address(low, block);
     }
 
     @Override
-    public @Nullable Place next(Place place) {
+    public @Nullable Address next(Address place) {
         if (place.block() + 1 < blocks(place.segment())) {
-            return new Place(place.segment(), place.block() + 1);
+            return new Address(place.segment(), place.block() + 1);
         }
-        return place.segment() + 1 < segments.parts().size() ? new Place(place.segment() + 1, 0) : null;
+        return place.segment() + 1 < segments.parts().size() ? new Address(place.segment() + 1, 0) : null;
     }
 
     @Override
-    public @Nullable Place previous(Place place) {
+    public @Nullable Address previous(Address place) {
         if (place.block() > 0) {
-            return new Place(place.segment(), place.block() - 1);
+            return new Address(place.segment(), place.block() - 1);
         }
-        return place.segment() > 0 ? new Place(place.segment() - 1, blocks(place.segment() - 1) - 1) : null;
+        return place.segment() > 0 ? new Address(place.segment() - 1, blocks(place.segment() - 1) - 1) : null;
     }
 
     @Override
-    public byte @Nullable [] read(Place place) {
+    public byte @Nullable [] read(Address place) {
         Segment segment = segment(place.segment());
         try {
             return segment == null ? null : cache.block(segment, place.block());

@@ -59,7 +59,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
             if (wasUnseen(part.range, begins)) {
                 List<Part> others =
                         all.stream().filter(other -> !other.equals(part)).toList();
-                SegmentChain without = longest(others, sameLiveLog).behind(part.range.after());
+                SegmentChain without = longest(others, sameLiveLog).afterPruning(part.range.after());
                 if (without.unbroken(part.range.after()).covers(part)) {
                     return of(others, sameLiveLog);
                 }
@@ -179,7 +179,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     }
 
     /** The same chain, after retention has removed everything up to a position. */
-    public SegmentChain behind(Position pruned) {
+    public SegmentChain afterPruning(Position pruned) {
         return new SegmentChain(
                 parts.stream()
                         .filter(part -> part.range.through().isAfter(pruned))

@@ -13,12 +13,12 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.Restore;
 import dev.tidemark.tier.StopMark;
-import dev.tidemark.tier.StoreTrial;
+import dev.tidemark.tier.StoreProbe;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.backup.Restore;
 import dev.tidemark.tier.owner.Tier;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -81,7 +81,7 @@ public final class TierStart {
      */
     public static StoreUrl tryStore(StoreUrl url, ObjectStore store, String id, Path data) throws IOException {
         if (url.directory() == null) {
-            StoreTrial trial = StoreTrial.of(store, id, data);
+            StoreProbe trial = StoreProbe.of(store, id, data);
             if (!trial.isUsable()) {
                 throw new IOException(trial.warning());
             }

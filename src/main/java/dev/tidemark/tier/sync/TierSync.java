@@ -17,12 +17,12 @@ import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.tier.ObjectStore;
-import dev.tidemark.tier.StoreTrial;
+import dev.tidemark.tier.StoreProbe;
 import dev.tidemark.tier.StoreUrl;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierOwner;
 import dev.tidemark.tier.owner.Tier;
-import dev.tidemark.tier.owner.TierFigures;
+import dev.tidemark.tier.owner.TierMetrics;
 import dev.tidemark.tier.owner.TierUpload;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentCodec;
@@ -64,7 +64,7 @@ public final class TierSync {
     private static final long RECORD_MS = 3_000;
 
     /** Time for which retention waits for a tier that is unreachable and not required. */
-    private static final long AWAY_NS = TimeUnit.HOURS.toNanos(1);
+    private static final long UNREACHABLE_NS = TimeUnit.HOURS.toNanos(1);
 
     /** Most deleted streams that are removed before uploads run again. */
     private static final int BEAT_PURGES_MAX = 256;
@@ -133,7 +133,7 @@ public final class TierSync {
         Future<Void> forget(StreamId stream, int stripes);
 
         /** True if events can't wait in Redis: it is nearly full, or replicas are missing. */
-        boolean isPressed();
+        boolean redisIsShort();
 
         boolean isDiskFailing();
 
@@ -157,7 +157,7 @@ public final class TierSync {
     /** Reads of older events, which mustn't hold up those of local files. */
     public final Workers reads;
 
-    /** True until the bucket has passed its {@link StoreTrial}. */
+    /** True until the bucket has passed its {@link StoreProbe}. */
     private volatile boolean untried;
 
     /** Time of the next test of the store. On the worker for uploads. */
@@ -172,7 +172,7 @@ public final class TierSync {
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
     /** The visited streams whose events were folded early, and must be uploaded at once. On the worker for uploads. */
-    private final Set<LiveStream> hurried = new LinkedHashSet<>();
+    private final Set<LiveStream> urgentStreams = new LinkedHashSet<>();
 
     /**
      * True for a single server. Only that compares its directory with the tier, because a cluster's owner has just got
@@ -256,7 +256,7 @@ public final class TierSync {
                 } else {
                     present.addAll(shard.sources(stream));
                     if (required && isUrgent(stream, safe)) {
-                        hurried.add(stream);
+                        urgentStreams.add(stream);
                     }
                 }
             }
@@ -340,7 +340,7 @@ public final class TierSync {
         return tier.upload.has(stream, through);
     }
 
-    public TierFigures figures() {
+    public TierMetrics metrics() {
         return tier.figures;
     }
 
@@ -367,18 +367,18 @@ public final class TierSync {
     }
 
     private boolean isGivenUp() {
-        return !figures().isReached() && (clock.monotonicNs() - reachedNs > AWAY_NS || shard.isDiskFailing());
+        return !metrics().isReached() && (clock.monotonicNs() - reachedNs > UNREACHABLE_NS || shard.isDiskFailing());
     }
 
     /** The position up to which archive files may leave the local disk. */
-    public SafeMark leavable() {
+    public SafeMark removableLocally() {
         return tier::readable;
     }
 
     /** The warning for health; empty if all is well. */
     public String warning() {
-        String warning = figures().warning();
-        if (required && (!figures().isReached() || figures().isLagging())) {
+        String warning = metrics().warning();
+        if (required && (!metrics().isReached() || metrics().isLagging())) {
             warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
         }
         if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.wasAllFolded()) {
@@ -397,7 +397,7 @@ public final class TierSync {
      * replicas are missing.
      */
     public Future<?> beat() {
-        return upload().compose(done -> figures().isReached() ? purge() : Future.<Void>succeededFuture());
+        return upload().compose(done -> metrics().isReached() ? purge() : Future.<Void>succeededFuture());
     }
 
     /** True once the tier is listed. */
@@ -416,7 +416,7 @@ public final class TierSync {
      */
     public Future<?> sweep(LiveStream stream, Erasure erasure) {
         return uploads.call(() -> {
-                    tier.upload.now(shard.sources(stream));
+                    tier.upload.uploadNow(shard.sources(stream));
                     return tier.sweep.unswept(stream.id(), erasure);
                 })
                 .compose(parts -> {
@@ -433,7 +433,7 @@ public final class TierSync {
 
     /** Runs a step also after a failure, unless the whole tier is unreachable. Fails with the first failure. */
     private Future<?> then(Future<?> before, Callable<?> step) {
-        return before.transform(ended -> ended.failed() && !figures().isReached()
+        return before.transform(ended -> ended.failed() && !metrics().isReached()
                 ? before.mapEmpty()
                 : Future.join(before, uploads.call(step)).mapEmpty());
     }
@@ -452,11 +452,11 @@ public final class TierSync {
      * retries.
      */
     public Future<Void> uploadRecord(LiveStream stream) {
-        if (!figures().isReached()) {
+        if (!metrics().isReached()) {
             return Future.succeededFuture();
         }
         return briefly(uploads.call(() -> {
-            tier.upload.now(shard.sources(stream));
+            tier.upload.uploadNow(shard.sources(stream));
             return this;
         }));
     }
@@ -487,7 +487,7 @@ public final class TierSync {
 
     /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
     public Future<?> sweepTombstones(long keptMs) {
-        return !figures().isReached()
+        return !metrics().isReached()
                 ? Future.succeededFuture()
                 : uploads.call(() -> {
                     tier.upload.sweepTombstones(keptMs);
@@ -508,7 +508,7 @@ public final class TierSync {
      * Stores the tombstone of a deleted stream in the tier, so that the deletion survives a lost disk, or a Redis that
      * goes back. Completes after some seconds at the latest, and a later round retries.
      */
-    public Future<Void> bury(StreamId stream) {
+    public Future<Void> storeTombstone(StreamId stream) {
         unburied.add(stream);
         // One call serves all clients that were waiting in line.
         Future<?> buried = uploads.call(() -> {
@@ -540,13 +540,14 @@ public final class TierSync {
     /** Uploads what is due, once. */
     public Future<?> upload() {
         return uploads.call(() -> {
-            tier.upload.beat(required && shard.isPressed());
+            tier.upload.runRound(required && shard.redisIsShort());
             tryStore();
-            if (figures().isReached()) {
+            if (metrics().isReached()) {
                 reachedNs = clock.monotonicNs();
                 if (required) {
-                    hurried.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
-                    tier.upload.now(distinct(hurried.stream().flatMap(stream -> shard.sources(stream).stream())));
+                    urgentStreams.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
+                    tier.upload.uploadNow(
+                            distinct(urgentStreams.stream().flatMap(stream -> shard.sources(stream).stream())));
                 }
                 if (isSingle && tier.upload.hasClaimed()) {
                     lookForStrays();
@@ -585,7 +586,7 @@ public final class TierSync {
             return;
         }
         try {
-            String found = StoreTrial.of(store, data.id(), data.path()).warning();
+            String found = StoreProbe.of(store, data.id(), data.path()).warning();
             if (found.isEmpty()) {
                 untried = false;
             } else if (!found.equals(lacking)) {
@@ -619,7 +620,7 @@ public final class TierSync {
 
     /** Fails if the last call didn't reach the tier. */
     public Future<Void> reached() {
-        return figures().isReached()
+        return metrics().isReached()
                 ? Future.succeededFuture()
                 : Future.failedFuture("the tier doesn't answer: " + warning());
     }
@@ -640,7 +641,7 @@ public final class TierSync {
         return uploads.call(() -> {
                     // One upload serves all clients that were waiting in line.
                     if (!kept.getAsBoolean() && awaited.getAsBoolean()) {
-                        tier.upload.now(shard.sources(stream));
+                        tier.upload.uploadNow(shard.sources(stream));
                     }
                     return this;
                 })
@@ -666,7 +667,7 @@ public final class TierSync {
     public Future<?> uploadAll(boolean lastOwner) {
         return uploads.call(() -> {
             tier.upload.finish();
-            if (figures().isReached()) {
+            if (metrics().isReached()) {
                 var unused = tier.upload.remove(List.copyOf(deleted.keySet()));
             }
             if (lastOwner) {

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveContract;
+import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.ArchiveFiles;
-import dev.tidemark.archive.ArchiveTroubles;
 import dev.tidemark.archive.Sample;
-import dev.tidemark.archive.check.QuickCheck.Look;
+import dev.tidemark.archive.check.QuickCheck.Result;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.store.StreamArchive;
@@ -32,8 +32,8 @@ class QuickCheckTest {
     Path dir;
 
     private final ArchiveFiles files = new ArchiveFiles();
-    private final ArchiveTroubles troubles = new ArchiveTroubles();
-    private Look last = Look.NONE;
+    private final ArchiveFaults troubles = new ArchiveFaults();
+    private Result last = Result.NONE;
     private long changes;
 
     @BeforeEach
@@ -50,7 +50,7 @@ class QuickCheckTest {
     private long look(int headsMax) {
         HeadBudget budget = new HeadBudget(headsMax, () -> 0);
         ArchiveFolder folder = new ArchiveFolder(file(0).getParent(), RollFiles.DAILY, STREAM.generation());
-        last = new QuickCheck(folder, budget).look(last, ++changes, () -> null, troubles, STREAM);
+        last = new QuickCheck(folder, budget).checkFolder(last, ++changes, () -> null, troubles, STREAM);
         return budget.spent();
     }
 
@@ -76,10 +76,7 @@ class QuickCheckTest {
                 List.of(days).stream()
                         .map(day -> file(day).getFileName().toString())
                         .toList(),
-                troubles.all().stream()
-                        .map(ArchiveTroubles.Trouble::file)
-                        .sorted()
-                        .toList());
+                troubles.all().stream().map(ArchiveFaults.Fault::file).sorted().toList());
     }
 
     @Test

@@ -20,27 +20,29 @@ public final class CopiedEntries {
      * @param segments the excerpts of each segment of the copy, in their order
      */
     public static Map<String, Position> newestEvents(List<byte[]> segments) {
-        Map<String, Head> heads = new HashMap<>();
+        Map<String, EntryHeader> heads = new HashMap<>();
         Map<Long, byte[]> bodies = new HashMap<>();
         for (byte[] segment : segments) {
             Chunk entries = events(new Generation(1), segment);
             for (int i = 0; i < entries.count(); i++) {
                 ByteBuffer entry = ByteBuffer.wrap(entries.slab(), entries.payloadStart(i), entries.payloadLength(i));
-                Head head = Objects.requireNonNull(Head.read(entry), "an entry of the shared queue has no head");
+                EntryHeader head =
+                        Objects.requireNonNull(EntryHeader.read(entry), "an entry of the shared queue has no head");
                 // The removal of an earlier incarnation may follow the entries of the present one.
                 heads.merge(
                         head.name(),
                         head,
-                        (known, next) -> next.kind() == Head.Kind.STREAM || next.generation() == known.generation()
-                                ? next
-                                : known);
+                        (known, next) ->
+                                next.kind() == EntryHeader.Kind.STREAM || next.generation() == known.generation()
+                                        ? next
+                                        : known);
                 bodies.put(entries.ms(i), SharedLog.rest(entry));
             }
         }
         Map<String, Position> newest = new HashMap<>();
         heads.forEach((name, head) -> {
             byte[] part = bodies.get(Summary.decode(head.summary()).parts().newest());
-            if (head.kind() == Head.Kind.STREAM && part != null) {
+            if (head.kind() == EntryHeader.Kind.STREAM && part != null) {
                 Chunk events = events(head.id().generation(), part);
                 newest.put(name, events.count() == 0 ? Position.ZERO : events.last());
             }

@@ -179,7 +179,7 @@ interface Medium {
 
         @Override
         public StreamRecords.Listing list() {
-            return records.look();
+            return records.listReadOnly();
         }
 
         @Override

@@ -122,8 +122,8 @@ class PiecesTest {
         try (QueueOnDisk disk = new QueueOnDisk(dir, 64 << 10)) {
             List<Event> events = foldFive(disk);
             damage(disk, events.get(4));
-            assertEquals(events.get(3).id(), disk.archive.prove());
-            assertEquals(5, disk.archive.provenOrdinal(0));
+            assertEquals(events.get(3).id(), disk.archive.verify());
+            assertEquals(5, disk.archive.verifiedOrdinal(0));
             assertEquals(ids(events.subList(0, 4)), ids(readAll(disk.archive)));
             fold(disk.archive, events.subList(4, 5));
             for (int round = 0; round < 2; round++) {
@@ -163,7 +163,7 @@ class PiecesTest {
             fold(disk.archive, List.of(noise(1, 1), noise(2, 2), noise(3, 3), finish));
             disk.tend();
             assertFalse(disk.queue.catalog().has(ID));
-            disk.queue.changes().rest(ID, Position.ZERO).join();
+            disk.queue.changes().prepareIdle(ID, Position.ZERO).join();
             assertEquals(
                     new Finish(end, "done"),
                     disk.queue.catalog().find(ID.name()).finish());

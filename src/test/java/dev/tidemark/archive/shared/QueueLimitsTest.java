@@ -153,7 +153,7 @@ class QueueLimitsTest {
         Device device = begin(1, MIB, 64 * MIB).get(0);
         device.fold(5);
         scene.restart();
-        var unused = new QueueSuccession(scene.queue);
+        var unused = new QueueCatchUp(scene.queue);
         Position restored = SharedLog.at(scene.queue.log().end());
         QueueInTier tier = scene.queue.inTier();
 

@@ -55,7 +55,7 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
         archives.writeBlocksWhen(() -> true);
         StreamRecords records = new StreamRecords(data.archive());
         SharedFiles files = new SharedFiles(data, records, archives);
-        StreamRecords.Listing found = records.look();
+        StreamRecords.Listing found = records.listReadOnly();
         QueueOptions options = new QueueOptions(youngBytes, 60_000, 1 << 20).forNewData();
         SharedFiles.Opened opened = files.open(found.streams(), new Generation(1), options, Runnable::run);
         queue = opened.queue();
@@ -65,7 +65,7 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
             queue.beginPieces();
             queue.changes().create(RECORD).join();
         }
-        boolean isDirect = !new Reunion(queue).of(found).streams().isEmpty();
+        boolean isDirect = !new FolderReconciler(queue).of(found).streams().isEmpty();
         archive = isDirect ? queue.archive(ID, archives.stream(RECORD)) : Objects.requireNonNull(queue.archive(ID));
         archive.open();
     }
@@ -106,7 +106,7 @@ final class QueueOnDisk implements QueueHost, AutoCloseable {
 
     /** Does the moves and raises that are due. */
     void move() {
-        queue.moves().lookAtTier();
+        queue.moves().checkTier();
         for (StreamId due = queue.moves().takeDue();
                 due != null;
                 due = queue.moves().takeDue()) {

@@ -77,7 +77,7 @@ final class QueueScene implements QueueHost {
         if (options.wantsPieces()) {
             queue.beginPieces();
         }
-        new Reunion(queue).of(medium.list());
+        new FolderReconciler(queue).of(medium.list());
         queue.host(this);
     }
 
@@ -224,7 +224,7 @@ final class QueueScene implements QueueHost {
             int ordinal = events.size() + 1;
             byte[] payload = new byte[bytes];
             new Random(id.generation().number() << 20 | ordinal).nextBytes(payload);
-            assertEquals(last(), archive.proveBeforeFold());
+            assertEquals(last(), archive.verifyBeforeFold());
             events.add(Sample.event(Sample.at(10L * ordinal, 0), ordinal, payload));
             archive.append(slices(events.get(ordinal - 1)));
             return archive.forceSoon();
@@ -232,7 +232,7 @@ final class QueueScene implements QueueHost {
 
         /** Folds the events that a loss has taken from the end, as the fold does from the live log. */
         void foldLostEnd() {
-            Position end = archive.prove();
+            Position end = archive.verify();
             List<Event> lost =
                     events.stream().filter(event -> event.id().isAfter(end)).toList();
             for (Event event : lost) {
@@ -263,8 +263,8 @@ final class QueueScene implements QueueHost {
         }
 
         void rest() {
-            askOnLane(() -> queue.changes().rest(id, Position.ZERO));
-            queue.changes().rested(id);
+            askOnLane(() -> queue.changes().prepareIdle(id, Position.ZERO));
+            queue.changes().becameIdle(id);
         }
 
         /** Gives the record attributes that no other stream has. */

@@ -141,8 +141,8 @@ class RecentPartPropertyTest {
             }
             case LEAVE -> disk.queue.moves().leave(ID);
             case REST -> {
-                disk.queue.changes().rest(ID, Position.ZERO).join();
-                disk.queue.changes().rested(ID);
+                disk.queue.changes().prepareIdle(ID, Position.ZERO).join();
+                disk.queue.changes().becameIdle(ID);
             }
             case REOPEN -> disk.reopen(() -> {});
         }
@@ -160,7 +160,7 @@ class RecentPartPropertyTest {
         boolean hasCheckpoint = !requests.isEmpty() && random.nextInt(4) == 0;
         disk.nowMs = Sample.DAY + ms;
         for (ArchiveAppender archive : List.of(plain, disk.archive)) {
-            assertEquals(before, archive.proveBeforeFold());
+            assertEquals(before, archive.verifyBeforeFold());
             if (missing != null) {
                 archive.appendMissing(0, missing, isLost, before, missingThrough);
             }

@@ -18,7 +18,7 @@ class RowsByNameTest {
     private final RowsByName rows = new RowsByName();
 
     private static Row row(String name) {
-        return new Row(new Head(Head.Kind.STREAM, name, 1, 0, 0, "", "", Summary.EMPTY.encode()));
+        return new Row(new EntryHeader(EntryHeader.Kind.STREAM, name, 1, 0, 0, "", "", Summary.EMPTY.encode()));
     }
 
     private List<String> namesFrom(String first) {

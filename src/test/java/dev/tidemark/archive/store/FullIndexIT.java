@@ -43,10 +43,10 @@ class FullIndexIT {
                     assertThrows(ArchiveException.class, () -> writer.append(Sample.slices(Sample.run(1, 2, 1))));
             assertEquals(ArchiveException.Kind.SLICE_REFUSED, refused.kind());
             assertTrue(
-                    archive.troubles().fillingWarning().endsWith("268435456; write to a new stream with roll: hourly"));
+                    archive.faults().fillingWarning().endsWith("268435456; write to a new stream with roll: hourly"));
 
             stream.append(Sample.slices(Sample.run(Sample.DAY_MS, 2, 1)));
-            assertEquals("", archive.troubles().fillingWarning());
+            assertEquals("", archive.faults().fillingWarning());
         }
     }
 }

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveFiles;
 import dev.tidemark.archive.ArchivePage;
@@ -28,6 +27,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.support.Seed;
+import dev.tidemark.support.build.Nightly;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -205,7 +205,7 @@ class LongFileDamageIT {
             events.stream().map(Event::id).filter(id -> !id.isBefore(lastDay)).forEach(mayLose::add);
         }
 
-        Position end = archive.prove();
+        Position end = archive.verify();
         assertCostsOnly(mayLose, archive, end);
         List<Event> next = Sample.run((DAYS + 1) * DAY_MS, events.size() + 1, 4);
         try {

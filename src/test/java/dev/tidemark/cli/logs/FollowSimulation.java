@@ -36,7 +36,7 @@ final class FollowSimulation implements Simulation {
 
     private final Path parent;
     private final Random random;
-    private final UnaryOperator<FollowState.Sending> restart;
+    private final UnaryOperator<FollowState.SavedRequest> restart;
     private final List<String> trace = new ArrayList<>();
     private final List<String> stored = new ArrayList<>();
     private final Set<String> requests = new HashSet<>();
@@ -55,7 +55,7 @@ final class FollowSimulation implements Simulation {
     private boolean calm = true;
 
     /** @param restart changes what a new process finds in the state file; for mutants */
-    FollowSimulation(Path parent, long seed, UnaryOperator<FollowState.Sending> restart) {
+    FollowSimulation(Path parent, long seed, UnaryOperator<FollowState.SavedRequest> restart) {
         this.parent = parent;
         this.random = new Random(new Random(seed).nextLong());
         this.restart = restart;
@@ -172,7 +172,7 @@ final class FollowSimulation implements Simulation {
                 return listing;
             }
         };
-        FollowState.Sending last = state.read() == null ? null : restart.apply(state.read());
+        FollowState.SavedRequest last = state.read() == null ? null : restart.apply(state.read());
         follower = new Follower("logs", state, last, folder, this::told);
         List<byte[]> inDoubt = follower.inDoubt();
         if (!inDoubt.isEmpty()) {

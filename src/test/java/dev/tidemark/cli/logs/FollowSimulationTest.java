@@ -2,7 +2,7 @@ package dev.tidemark.cli.logs;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import dev.tidemark.cli.logs.FollowState.Sending;
+import dev.tidemark.cli.logs.FollowState.SavedRequest;
 import dev.tidemark.fold.Simulation;
 import dev.tidemark.support.build.Slow;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class FollowSimulationTest {
         assertFound(
                 "a forgotten request",
                 "missing",
-                last -> new Sending(
+                last -> new SavedRequest(
                         last.stream(),
                         last.producer(),
                         last.seq(),
@@ -56,7 +56,7 @@ class FollowSimulationTest {
         assertFound(
                 "another number",
                 "twice",
-                last -> new Sending(
+                last -> new SavedRequest(
                         last.stream(), last.producer(), last.seq() + 1, last.from(), last.end(), last.progress()));
     }
 
@@ -74,7 +74,7 @@ class FollowSimulationTest {
         assertFound(
                 bug,
                 symptom,
-                last -> new Sending(
+                last -> new SavedRequest(
                         last.stream(),
                         last.producer(),
                         last.seq(),
@@ -83,7 +83,7 @@ class FollowSimulationTest {
                         change.apply(last.progress())));
     }
 
-    private void assertFound(String bug, String symptom, UnaryOperator<Sending> restart) {
+    private void assertFound(String bug, String symptom, UnaryOperator<SavedRequest> restart) {
         Simulation.assertFoundSoon(bug, symptom, seed -> new FollowSimulation(dir, seed, restart));
     }
 }

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FollowStateTest {
-    private static final Place FROM = new Place(1, 20, 3, 4, 2, "00ff", TextEncoding.UTF_16LE);
-    private static final Place TO = new Place(1, 30, 5, 6, 0, "", TextEncoding.UTF_8);
-    private static final FollowState.Sending SENDING = new FollowState.Sending(
+    private static final LogPosition FROM = new LogPosition(1, 20, 3, 4, 2, "00ff", TextEncoding.UTF_16LE);
+    private static final LogPosition TO = new LogPosition(1, 30, 5, 6, 0, "", TextEncoding.UTF_8);
+    private static final FollowState.SavedRequest SENDING = new FollowState.SavedRequest(
             "s",
             "p",
             7,
             FROM,
             30,
-            new Progress(TO, List.of(FROM, TO), List.of(new Progress.Stranger(-8, TO)), 9, "a\".1"));
+            new Progress(TO, List.of(FROM, TO), List.of(new Progress.UnrelatedFile(-8, TO)), 9, "a\".1"));
 
     @TempDir
     Path dir;

@@ -116,9 +116,9 @@ class GrowingFileTest {
     }
 
     /** Opens the file with a place that has no head and no other progress, as release 0.1.0 keeps it. */
-    private String resumeBarePlace(Place place, long end) throws IOException {
-        Place bare =
-                new Place(place.inode(), place.offset(), place.mark(), place.modifiedUs(), 0, "", TextEncoding.UTF_8);
+    private String resumeBarePlace(LogPosition place, long end) throws IOException {
+        LogPosition bare = new LogPosition(
+                place.inode(), place.offset(), place.mark(), place.modifiedUs(), 0, "", TextEncoding.UTF_8);
         open(Progress.of(bare));
         return text(file.again(bare, end));
     }
@@ -454,7 +454,7 @@ class GrowingFileTest {
     void aBarePlaceIsResumedWithoutDoubles() throws IOException {
         write(log, "1\n");
         assertEquals("1", rest());
-        Place place = file.progress().current();
+        LogPosition place = file.progress().current();
         write(log, "2\n3\n");
         assertEquals("2", resumeBarePlace(place, 4));
         assertEquals("3", rest());

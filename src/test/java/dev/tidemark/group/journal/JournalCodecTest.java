@@ -62,8 +62,8 @@ class JournalCodecTest {
 
     private static Change hold(Random random) {
         List<Position> ids = ids(random);
-        return new Change.Hold(
-                new Mark(
+        return new Change.SetState(
+                new DeliveryState(
                         text(random),
                         State.values()[random.nextInt(State.values().length)],
                         random.nextLong(),
@@ -82,7 +82,7 @@ class JournalCodecTest {
             case 0 -> new Change.Define(settings(random));
             case 1 -> new Change.Drop();
             case 2 ->
-                new Change.Place(
+                new Change.SetPosition(
                         random.nextBoolean() ? null : position(random),
                         position(random),
                         random.nextLong(),
@@ -92,7 +92,7 @@ class JournalCodecTest {
             case 5 -> new Change.Forget(ids(random));
             case 6 -> new Change.Join(text(random));
             case 7 ->
-                new Change.Know(ids(random).stream()
+                new Change.SetKnownGaps(ids(random).stream()
                         .map(to -> new KnownGap(
                                 to,
                                 Gap.Reason.values()[random.nextInt(Gap.Reason.values().length)],
@@ -148,7 +148,7 @@ class JournalCodecTest {
         JournalRecord record = JournalCodec.readOrNull(text.getBytes(StandardCharsets.UTF_8));
         assertEquals(
                 "[1718000000123-4, 1718000000123-5, 1718000000123-6, 1718000000124-0]",
-                ((Change.Hold) record.changes().get(0)).ids().toString());
+                ((Change.SetState) record.changes().get(0)).ids().toString());
         assertEquals(text, new String(JournalCodec.write(record), StandardCharsets.UTF_8));
     }
 

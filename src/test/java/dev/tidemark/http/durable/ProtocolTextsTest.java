@@ -63,7 +63,7 @@ class ProtocolTextsTest {
     /** Reads one event as the HTML standard does. */
     private static String read(byte[] bytes, boolean isText, Random cuts) {
         JsonOut out = new JsonOut(16);
-        ServerSent event = new ServerSent(isText, out);
+        DataEventWriter event = new DataEventWriter(isText, out);
         for (int at = 0; at < bytes.length; ) {
             int length = cuts.nextInt(bytes.length - at + 1);
             event.add(Arrays.copyOfRange(bytes, at, bytes.length), length, out);

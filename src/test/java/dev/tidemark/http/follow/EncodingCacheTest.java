@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class EncodingCacheTest {
     private static final ByteBufAllocator ALLOCATOR = UnpooledByteBufAllocator.DEFAULT;
 
-    private final FollowFigures figures = new FollowFigures();
+    private final FollowMetrics figures = new FollowMetrics();
     private final EncodingCache shared = new EncodingCache(figures);
     private final FakeStream stream = new FakeStream("s", 1).withNumbers(100, 200);
 

@@ -7,7 +7,7 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.http.FakeStream;
 import dev.tidemark.http.follow.EncodingCache;
-import dev.tidemark.http.follow.FollowFigures;
+import dev.tidemark.http.follow.FollowMetrics;
 import dev.tidemark.support.Seed;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -131,7 +131,7 @@ class EventWriterTest {
 
     @Test
     void sharedBytesAreEncodedOnceAndFreedWhenTheLastOneIsDone() {
-        EncodingCache shared = new EncodingCache(new FollowFigures());
+        EncodingCache shared = new EncodingCache(new FollowMetrics());
         List<Slice> list = stream.last(3);
         ByteBuf one = shared.frames(list, false, false, UnpooledByteBufAllocator.DEFAULT);
         ByteBuf two = shared.frames(list, false, false, UnpooledByteBufAllocator.DEFAULT);

@@ -168,7 +168,7 @@ class LossRulesTest {
                         .filter(any -> any.through.apply(evidence).isAfter(evidence.newest()))
                         .toList());
         assertEquals(row.through, LossRules.lostAtEnd(evidence));
-        assertEquals(row.isWitnessed, LossRules.isWitnessed(evidence));
+        assertEquals(row.isWitnessed, LossRules.isVisibleWithoutRecord(evidence));
     }
 
     private record Row<T>(String name, T expected, Consumer<Facts> change) {

@@ -83,8 +83,8 @@ final class RedisErrorsTest {
                 Kind.UNKNOWN,
                 RedisErrors.of(new IOException("Connection reset")).kind());
         assertEquals(Kind.UNKNOWN, RedisErrors.of(new IllegalStateException()).kind());
-        assertFalse(RedisErrors.isAnswer(ErrorType.create("CONNECTION_CLOSED")));
-        assertTrue(RedisErrors.isAnswer(ErrorType.create("ERR no such key")));
+        assertFalse(RedisErrors.isResponse(ErrorType.create("CONNECTION_CLOSED")));
+        assertTrue(RedisErrors.isResponse(ErrorType.create("ERR no such key")));
     }
 
     @Test

@@ -57,21 +57,21 @@ final class RedisLiveLogIT extends PackContract {
                 new RedisClusterTable(real.vertx(), RedisSettings.of(redis.address()), Clock.system());
         Owner first = new Owner(1, "a-1");
         long askedMs = Clock.system().wallMs();
-        Rows rows = await(table.beat("a-1", "line 1"));
+        Rows rows = await(table.heartbeat("a-1", "line 1"));
         assertEquals(new Rows(Map.of("a-1", "line 1"), Map.of(), Set.of(), rows.timeMs()), rows);
         assertTrue(askedMs <= rows.timeMs() && rows.timeMs() <= Clock.system().wallMs());
-        assertEquals(first, await(table.give(3, 0, "a-1")));
-        assertEquals(first, await(table.give(3, 0, "b-2")), "somebody was faster");
+        assertEquals(first, await(table.assignShard(3, 0, "a-1")));
+        assertEquals(first, await(table.assignShard(3, 0, "b-2")), "somebody was faster");
         redis.ask("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
-        Waiting.await().ignoreExceptions().until(() -> await(table.beat("b-2", "line 2")) != null);
+        Waiting.await().ignoreExceptions().until(() -> await(table.heartbeat("b-2", "line 2")) != null);
         Owner second = new Owner(2, "b-2");
-        assertEquals(second, await(table.give(3, 1, "b-2")));
-        rows = await(table.beat("a-1", null));
+        assertEquals(second, await(table.assignShard(3, 1, "b-2")));
+        rows = await(table.heartbeat("a-1", null));
         assertEquals(new Rows(Map.of("b-2", "line 2"), Map.of(3, second), Set.of("a-1"), rows.timeMs()), rows);
         redis.ask("DEL", "{tidemark}:shards");
-        assertEquals(new Owner(8, "b-2"), await(table.give(3, 7, "b-2")), "a lost row is written again");
+        assertEquals(new Owner(8, "b-2"), await(table.assignShard(3, 7, "b-2")), "a lost row is written again");
         await(table.close());
-        assertThrows(LiveLogException.class, () -> await(table.beat("b-2", null)));
+        assertThrows(LiveLogException.class, () -> await(table.heartbeat("b-2", null)));
     }
 
     @Override

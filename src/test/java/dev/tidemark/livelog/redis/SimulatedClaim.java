@@ -25,7 +25,7 @@ public final class SimulatedClaim {
 
         void writeOwner(String value);
 
-        /** See {@link dev.tidemark.livelog.StoredEnds#history}. */
+        /** See {@link dev.tidemark.livelog.StoredEnds#runIds}. */
         String run();
 
         /** Executes a command after its way over the network. */
@@ -64,7 +64,7 @@ public final class SimulatedClaim {
 
     /** @param beat calls {@link #beat} */
     public void keepLease(Supplier<Future<?>> beat) {
-        long timer = lease.keep(vertx, beat);
+        long timer = lease.startHeartbeats(vertx, beat);
         endBeats = () -> vertx.cancelTimer(timer);
     }
 

@@ -84,7 +84,7 @@ class AuditsTest {
     private List<String> second() {
         audited.clear();
         for (int i = 0; i < 5; i++) {
-            assertTrue(audits.beat().succeeded());
+            assertTrue(audits.tick().succeeded());
             clock.advanceMs(200);
         }
         return List.copyOf(audited);
@@ -95,7 +95,7 @@ class AuditsTest {
         for (int i = 0; i < 50_000; i++) {
             stream("s" + i, 5);
         }
-        assertTrue(audits.beat().succeeded());
+        assertTrue(audits.tick().succeeded());
         streams.subList(0, 49_999).forEach(stream -> stream.snapshot = StripeSnapshot.COLD);
         assertEquals("s49999", second().get(0));
     }
@@ -171,7 +171,7 @@ class AuditsTest {
         stream("flights", 5);
         stream("quakes", 5);
         port.deletedMeanwhile = true;
-        assertTrue(audits.beat().succeeded());
+        assertTrue(audits.tick().succeeded());
         assertEquals(List.of("quakes"), audited);
         clock.advanceMs(2_000);
         assertEquals(List.of("flights", "quakes"), second());
@@ -188,7 +188,7 @@ class AuditsTest {
         // A quiet hour gives no right to a busy one.
         clock.advanceMs(3_600_000);
         for (int ms = 0; ms < 239_000; ms += 500) {
-            assertTrue(paced.beat().succeeded());
+            assertTrue(paced.tick().succeeded());
             clock.advanceMs(500);
         }
         assertEquals(120 / servers, audited.size());
@@ -198,9 +198,9 @@ class AuditsTest {
     void oneBeatAtATime() {
         stream("flights", 5);
         port.held = Promise.promise();
-        Future<Void> first = audits.beat();
+        Future<Void> first = audits.tick();
         assertFalse(first.isComplete());
-        assertTrue(audits.beat().succeeded());
+        assertTrue(audits.tick().succeeded());
         assertEquals(List.of("flights"), audited);
         port.held.complete(result(0));
         assertTrue(first.succeeded());

@@ -15,7 +15,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.Recorder;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.SubscribeRequest;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class StreamSubscriptionTest {
-    private static final ReadPace PACE = new ReadPace(100, 100_000, 10, 10_000, 50, 3, 1_000);
+    private static final ReadLimits PACE = new ReadLimits(100, 100_000, 10, 10_000, 50, 3, 1_000);
 
     private final World world = new World();
     private final StreamReads reads = new StreamReads(world.ports(), PACE);

@@ -14,7 +14,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
@@ -354,7 +354,7 @@ class RangeReadTest {
         world.spread();
         world.archiveAway = true;
         Future<ReadPage> page =
-                scan(everything()).result().next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes());
+                scan(everything()).result().next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes());
         assertEquals(
                 Problem.Kind.UNAVAILABLE,
                 assertInstanceOf(Problem.class, page.cause()).kind());
@@ -436,7 +436,7 @@ class RangeReadTest {
                 Problem.Kind.NOT_FOUND,
                 assertInstanceOf(
                                 Problem.class,
-                                scan.next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                                scan.next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes())
                                         .cause())
                         .kind());
         assertEquals(Problem.Kind.NOT_FOUND, refused(everything()).kind());
@@ -533,7 +533,7 @@ class RangeReadTest {
         for (int place = 0; place < 3; place++) {
             ReadPage page = scan(everything())
                     .result()
-                    .next(ReadPace.DEFAULT.pageEvents(), ReadPace.DEFAULT.pageBytes())
+                    .next(ReadLimits.DEFAULT.pageEvents(), ReadLimits.DEFAULT.pageBytes())
                     .result();
             assertEquals(
                     List.of(bytes[0], bytes[1], bytes[2], bytes[3]),

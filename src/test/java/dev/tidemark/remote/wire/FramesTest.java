@@ -153,7 +153,7 @@ class FramesTest {
             for (int i = 0; i < count; i++) {
                 stored.add(random.nextInt(3), event(random));
                 Cursor cursor = new Cursor(GENERATION, position(random), List.of(position(random), position(random)));
-                given.addGiven(stored.view(), i, cursor.bytes(), random.nextBoolean());
+                given.addForReader(stored.view(), i, cursor.bytes(), random.nextBoolean());
             }
             slices.add(new Slice((random.nextBoolean() ? stored : given).view(), random.nextInt(count), count));
         }
@@ -287,7 +287,7 @@ class FramesTest {
         for (int seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             List<WireOut> sent =
-                    List.of(Frames.ping(), Frames.result(1, operation("sample"), sample(random)), Frames.away(2));
+                    List.of(Frames.ping(), Frames.result(1, operation("sample"), sample(random)), Frames.notHere(2));
             Buffer all = Buffer.buffer();
             sent.forEach(frame -> all.appendBytes(frame.array(), 0, frame.length()));
             List<byte[]> got = new ArrayList<>();

@@ -35,7 +35,7 @@ class HeapWatchTest {
 
     /** Two looks a second; each second, collections take so many ms. */
     private static int secondsUntilNearlyAll(int msEachSecond) {
-        CollectionShare share = new CollectionShare();
+        GcTimeShare share = new GcTimeShare();
         for (int look = 0; look < 120; look++) {
             if (share.isNearlyAll(look * SECOND_NS / 2, (long) look * msEachSecond / 2)) {
                 return look / 2;
@@ -54,7 +54,7 @@ class HeapWatchTest {
 
     @Test
     void someSecondsOfCollectionAreNoTrouble() {
-        CollectionShare share = new CollectionShare();
+        GcTimeShare share = new GcTimeShare();
         long ms = 0;
         for (int second = 0; second < 60; second++) {
             ms += second % 12 < 8 ? 1_000 : 0;
@@ -64,7 +64,7 @@ class HeapWatchTest {
 
     @Test
     void looksThatAreFarApartCountAsWell() {
-        CollectionShare share = new CollectionShare();
+        GcTimeShare share = new GcTimeShare();
         assertFalse(share.isNearlyAll(0, 0));
         assertFalse(share.isNearlyAll(6 * SECOND_NS, 6_000));
         assertTrue(share.isNearlyAll(12 * SECOND_NS, 12_000));

@@ -102,7 +102,7 @@ class EndTextTest {
                         random.nextBoolean() ? null : new Finish(watermark, "é \"" + random.nextInt()),
                         random.nextBoolean() ? null : "ÿ " + random.nextInt(),
                         new ArchiveCount(watermark, counts, number(random)),
-                        new StreamEnd.Figures(
+                        new StreamEnd.Metrics(
                                 position(random), number(random), number(random), some(random, () -> gap(random)))));
     }
 

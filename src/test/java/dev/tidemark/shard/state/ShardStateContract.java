@@ -15,7 +15,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
@@ -117,7 +117,7 @@ abstract class ShardStateContract {
 
     private Position append(LiveStream stream) throws Exception {
         List<NewEvent> events = List.of(NewEvent.json(new byte[] {'1'}));
-        return await(shard.figures().keepers().append(stream, 0, events, null, null))
+        return await(shard.metrics().keepers().append(stream, 0, events, null, null))
                 .highest();
     }
 
@@ -165,14 +165,14 @@ abstract class ShardStateContract {
         Waiting.await().until(() -> machine.clock().wallMs() > overMs);
 
         Promise<String> first = Promise.promise();
-        vertx.runOnContext(here -> shard.figures()
+        vertx.runOnContext(here -> shard.metrics()
                 .reads()
                 .subscribe(
                         names.get(0),
                         new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP),
                         new Waker(() -> first.tryComplete("hello"), () -> first.tryComplete("refused"))));
         assertEquals("refused", await(first.future()));
-        assertTrue(await(shard.figures().groups().list(names.get(1)).map(false).otherwise(Problem::isNotFound)));
+        assertTrue(await(shard.metrics().groups().list(names.get(1)).map(false).otherwise(Problem::isNotFound)));
         assertFalse(await(new ServerKeyspace(shard.streams()).has(names.get(2))));
         assertEquals(0, shard.streams().count(List.of("")));
     }
@@ -192,10 +192,10 @@ abstract class ShardStateContract {
     @Test
     void theNextOwnerGivesNoIdThatTheLastOneMayHaveGiven() throws Exception {
         append(put(Map.of()));
-        long reservedMs = shard.figures().ids().highMs();
+        long reservedMs = shard.metrics().ids().limitMs();
         nextOwner();
         assertTrue(append(shard.streams().find(ORDERS)).ms() >= reservedMs);
-        assertEquals(0, shard.figures().ids().lossMark(), "without a reservation, a loss is suspected");
+        assertEquals(0, shard.metrics().ids().lossMark(), "without a reservation, a loss is suspected");
     }
 
     @Test

@@ -113,7 +113,7 @@ end:
        ours = (claiming == STORED -> ours : note | 1 << me);
        voucher = me; note = ours; redis.after = me; events = redis.events | (redis.hasReservation -> 0 : ACKNOWLEDGED); state = INTERIM }
 
-  /* TakeOver.restore, TierOwner.fixEnds, RecoveredState and TakeOver.finish. A gap begins after the newest event that was found. */
+  /* TakeOver.restore, TierOwner.storeEnds, RecoveredState and TakeOver.finish. A gap begins after the newest event that was found. */
   :: atomic { state == STARTING && CONNECTED && claiming == STORED && OWNER(lastClaim) == me ->
        events = redis.events | archive;
        events = events | (SEES_LOSS || !redis.hasReservation -> ABOVE(events) : 0);

@@ -112,7 +112,7 @@ end:
        fi;
        o = 0 }
 
-  /* TierOwner.succeed, between two listings. */
+  /* TierOwner.claimAfter, between two listings. */
   :: d_step { state == CLAIMED_REDIS && CONNECTED && !IS_LEFT -> term = MAX(claim[1], MAX(claim[2], claim[3])) + 1; state = SEEN }
   :: d_step { state == SEEN -> claim[me] = term; state = STORED }
 

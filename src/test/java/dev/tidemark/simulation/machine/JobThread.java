@@ -1,7 +1,7 @@
 package dev.tidemark.simulation.machine;
 
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import io.vertx.core.impl.VertxThread;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * A thread for jobs that may be held. It runs only while another thread of the simulation waits in {@link #takeTurn}, so there is never more
  * than one at work, and the JVM decides no order.
  */
-final class JobThread extends VertxThread implements Points.Observer {
+final class JobThread extends VertxThread implements YieldPoints.Observer {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     private final Jobs jobs;

@@ -1,14 +1,14 @@
 package dev.tidemark.simulation.machine;
 
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
 /**
- * Runs the tasks of workers, and holds some at their {@link Points}, as the {@link Holds} decide. A held job occupies a thread of its pool.
+ * Runs the tasks of workers, and holds some at their {@link YieldPoints}, as the {@link Holds} decide. A held job occupies a thread of its pool.
  * Its return is an ordinary task, so a pause of the process prolongs the hold.
  */
 final class Jobs {

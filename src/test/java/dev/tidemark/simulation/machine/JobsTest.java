@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ class JobsTest {
 
     private void twoSteps() {
         steps.add("first");
-        Points.pass();
+        YieldPoints.pass();
         steps.add("second");
     }
 
@@ -152,7 +152,7 @@ class JobsTest {
     @Test
     void onlyTheSimulationClearsAWeakReference() throws Exception {
         simulate(() -> {
-            WeakReference<Object> weak = Points.weak(new WeakReference<>(new Object()));
+            WeakReference<Object> weak = YieldPoints.weak(new WeakReference<>(new Object()));
             System.gc();
             assertFalse(weak.refersTo(null));
             world.collectGarbage();

@@ -3,7 +3,7 @@ package dev.tidemark.simulation.machine;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.JobLock;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import io.netty.util.internal.InternalThreadLocalMap;
 import io.vertx.core.impl.VertxThread;
 import java.lang.ref.Reference;
@@ -70,7 +70,7 @@ public final class Scheduler implements Clock {
     }
 
     /** The thread of the simulation itself, of all event loops, and of the jobs that aren't held. */
-    private final class Host extends VertxThread implements Points.Observer {
+    private final class Host extends VertxThread implements YieldPoints.Observer {
         Host(Runnable simulation) {
             super(simulation, "simulation", false, 1, TimeUnit.DAYS);
             setDaemon(true);
@@ -222,7 +222,7 @@ public final class Scheduler implements Clock {
 
     void soon(Lane lane, Runnable work) {
         // Vert.x's cleaner closes forgotten pools from a real thread, whenever the garbage is collected.
-        if (Thread.currentThread() instanceof Points.Observer) {
+        if (Thread.currentThread() instanceof YieldPoints.Observer) {
             long dueNs =
                     nowNs + (lane.isWorker() ? delayNs(2_000_000, 12, 100_000_000) : delayNs(100_000, 50, 20_000_000));
             lane.lastDueNs = lane.threads <= 1 ? Math.max(lane.lastDueNs, dueNs) : dueNs;

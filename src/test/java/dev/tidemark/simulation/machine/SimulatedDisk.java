@@ -3,7 +3,7 @@ package dev.tidemark.simulation.machine;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -50,7 +50,7 @@ final class SimulatedDisk extends Disk {
 
     @Override
     public long usableBytes(Path directory) {
-        Points.pass();
+        YieldPoints.pass();
         return Files.exists(directory) && !machine.isDiskFull ? world.freeBytes : 0;
     }
 
@@ -69,7 +69,7 @@ final class SimulatedDisk extends Disk {
         if (watches) {
             remember(file);
         }
-        Points.pass();
+        YieldPoints.pass();
     }
 
     @Override
@@ -78,7 +78,7 @@ final class SimulatedDisk extends Disk {
     }
 
     private void attempt(Path path) throws IOException {
-        Points.pass();
+        YieldPoints.pass();
         machine.beforeWrite();
         if (!Files.exists(path)) {
             throw new NoSuchFileException(path.toString());
@@ -151,7 +151,7 @@ final class SimulatedDisk extends Disk {
         }
         try (FileChannel file =
                 FileChannel.open(files.get(files.size() - 1), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            long place = new RollFileHeader(file).lastPlace();
+            long place = new RollFileHeader(file).lastOffset();
             long from = newer == 0 ? place : Math.max(0, place - (32 << 10));
             byte[] entries = new byte[Math.toIntExact(place - from) + (4 << 10)];
             file.read(ByteBuffer.wrap(entries), from);

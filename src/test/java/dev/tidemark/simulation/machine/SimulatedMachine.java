@@ -5,7 +5,7 @@ import dev.tidemark.archive.OpenArchives;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.cluster.Probe;
 import dev.tidemark.event.Limits;
-import dev.tidemark.keeper.MemoryPool;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.livelog.FakePrefix;
@@ -14,7 +14,7 @@ import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisSettings;
 import dev.tidemark.livelog.redis.SimulatedReplicas;
-import dev.tidemark.read.ReadPace;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
@@ -290,8 +290,8 @@ public final class SimulatedMachine implements Machine, Network {
     }
 
     @Override
-    public ReadPace pace() {
-        return isSmall ? new ReadPace(64, 16 << 10, 16, 8 << 10, 8, 1, 1_000) : ReadPace.DEFAULT;
+    public ReadLimits pace() {
+        return isSmall ? new ReadLimits(64, 16 << 10, 16, 8 << 10, 8, 1, 1_000) : ReadLimits.DEFAULT;
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.tidemark.simulation.machine;
 
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.runtime.Points;
+import dev.tidemark.runtime.YieldPoints;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StoreUrl;
 import java.io.EOFException;
@@ -82,7 +82,7 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
 
     /** A response may be outdated when it arrives. */
     private static <T> T onItsWay(T response) {
-        Points.pass();
+        YieldPoints.pass();
         return response;
     }
 
@@ -92,7 +92,7 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     }
 
     private void reach() throws IOException {
-        Points.pass();
+        YieldPoints.pass();
         if (!machine.isAlive()
                 || (!machine.isJoining
                         && world.failingRequestsPercent > 0

@@ -35,7 +35,7 @@ public class EncodingBenchmark {
     int batch;
 
     private final ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
-    private final EncodingCache encoding = new EncodingCache(new FollowFigures());
+    private final EncodingCache encoding = new EncodingCache(new FollowMetrics());
     private Slice slice;
     private List<Slice> known;
 

@@ -1,0 +1,161 @@
+package dev.tidemark.archive;
+
+import dev.tidemark.event.id.StreamId;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The list of missing or damaged archive files that a start, a check or a read has found. The list is for operators.
+ * Readers get a gap for the events of such a file. Any thread.
+ */
+public final class ArchiveFaults {
+    /** Greatest number of troubles that are remembered and logged. */
+    private static final int REMEMBERED_MAX = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiveFaults.class);
+
+    /**
+     * One missing or damaged file.
+     *
+     * @param file its name
+     * @param what description of the fault
+     * @param byQuickCheck true if a quick check of the folder found it; a later quick check notices when the file is back
+     */
+    public record Fault(StreamId stream, String file, String what, boolean byQuickCheck) {
+        @Override
+        public String toString() {
+            return stream.name() + " " + file + ": " + what;
+        }
+    }
+
+    private final List<Fault> faults = new CopyOnWriteArrayList<>();
+
+    /** Damaged files that were put aside, by stream. They are reported until an operator removes them, also after a restart. */
+    private final Map<StreamId, List<Path>> aside = new ConcurrentHashMap<>();
+
+    /** Warnings of streams whose newest file may soon take no more events. */
+    private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
+
+    /**
+     * Records a warning that a stream's newest file is filling up. The warning lasts until the stream has {@link
+     * #rolled}.
+     */
+    public void fillsUp(StreamId stream, String warning) {
+        if (filling.put(stream, warning) == null) {
+            LOG.warn("{}", warning);
+        }
+    }
+
+    /** Records that a stream begins a new file. */
+    public void rolled(StreamId stream) {
+        filling.remove(stream);
+    }
+
+    /** A warning that names a file that fills up; empty if there is none. */
+    public String fillingWarning() {
+        return filling.values().stream().findAny().orElse("");
+    }
+
+    /** Sets the paths of a stream's damaged files that were put aside, as a quick check found them. */
+    public void putAside(StreamId stream, List<Path> files) {
+        if (files.isEmpty()) {
+            aside.remove(stream);
+        } else {
+            aside.put(stream, files);
+        }
+    }
+
+    /** A warning that names a file that was put aside; empty if there is none. */
+    public String asideWarning() {
+        int count = aside.values().stream().mapToInt(List::size).sum();
+        return aside.entrySet().stream()
+                .findAny()
+                .map(stream -> "the damaged file " + stream.getValue().get(0).getFileName() + " of "
+                        + stream.getKey().name()
+                        + " was put aside" + (count > 1 ? ", and " + (count - 1) + " more" : "")
+                        + "; readers are told of a gap if events are missing; remove the file "
+                        + stream.getValue().get(0).toAbsolutePath().normalize() + " to end this warning")
+                .orElse("");
+    }
+
+    /** All known troubles, oldest first. */
+    public List<Fault> all() {
+        return List.copyOf(faults);
+    }
+
+    /** True if nothing is known to be wrong. */
+    public boolean isEmpty() {
+        return faults.isEmpty();
+    }
+
+    public void add(StreamId stream, String file, String what) {
+        add(new Fault(stream, file, what, false));
+    }
+
+    private void add(Fault trouble) {
+        synchronized (this) {
+            boolean isKnown = faults.stream()
+                    .anyMatch(known -> known.file.equals(trouble.file) && known.stream.equals(trouble.stream));
+            if (isKnown || faults.size() >= REMEMBERED_MAX) {
+                return;
+            }
+            faults.add(trouble);
+        }
+        LOG.warn("archive of {}: {} {}", trouble.stream, trouble.file, trouble.what);
+    }
+
+    /**
+     * Records the result of a folder's quick check: adds its faults, and drops those that have ended.
+     *
+     * @param wrong descriptions of the faults, by file
+     */
+    public void quickChecked(StreamId stream, Map<String, String> wrong, Predicate<String> isThere) {
+        wrong.forEach((file, what) -> add(new Fault(stream, file, what, true)));
+        forget(
+                stream,
+                trouble ->
+                        trouble.byQuickCheck() && !wrong.containsKey(trouble.file()) && isThere.test(trouble.file()));
+    }
+
+    /**
+     * Records the result of a complete check of an archive: drops the troubles of the files that are intact.
+     *
+     * @param damaged names of the damaged files
+     */
+    public void checked(StreamId stream, Set<String> damaged) {
+        forget(stream, trouble -> !damaged.contains(trouble.file()));
+    }
+
+    /**
+     * Records that the events which a file lacked are folded again.
+     *
+     * @param lost number of events that couldn't be folded again; if there are any, the file stays in the list
+     */
+    public void repaired(StreamId stream, String file, long lost) {
+        if (lost == 0) {
+            forget(stream, trouble -> trouble.file().equals(file));
+        }
+    }
+
+    /** Drops the troubles of the files older than {@code oldest}, which were pruned. File names sort by time. */
+    public void pruned(StreamId stream, String oldest) {
+        forget(stream, trouble -> trouble.file().compareTo(oldest) < 0);
+    }
+
+    public void forget(StreamId stream) {
+        forget(stream, trouble -> true);
+        filling.remove(stream);
+        aside.remove(stream);
+    }
+
+    private void forget(StreamId stream, Predicate<Fault> which) {
+        faults.removeIf(trouble -> trouble.stream.equals(stream) && which.test(trouble));
+    }
+}

@@ -1,0 +1,53 @@
+package dev.tidemark.archive.check;
+
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.format.RollFiles;
+import dev.tidemark.archive.store.ArchiveView;
+import dev.tidemark.archive.store.CleanClose;
+import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.event.id.Position;
+import java.nio.file.Path;
+
+/**
+ * The end of the part of an archive that is known to have been intact and fsynced. A fault in that part is damage. A
+ * fault after it may just be an unfinished write.
+ *
+ * @param by source of the proof
+ * @param cycle file of the last excerpt that is proven, or {@link RollFiles#NONE}
+ * @param count excerpts of that file that are proven
+ * @param last the last event that is proven
+ */
+public record VerifiedEnd(By by, int cycle, long count, Position last) {
+    /** Sources of a proof. */
+    enum By {
+        /** No source: the archive was never closed cleanly, or the marker is gone. */
+        NOBODY,
+        /** The marker of a clean stop. */
+        CLEAN_STOP,
+        /** The running server. Nothing after its published end is checked. */
+        SERVER
+    }
+
+    public static VerifiedEnd of(ArchiveView view) {
+        return of(view.end());
+    }
+
+    /** An end that the running server knows. */
+    public static VerifiedEnd of(ArchiveTotals end) {
+        return new VerifiedEnd(By.SERVER, end.cycle, end.count, end.last);
+    }
+
+    /** The end according to the marker of a clean stop, if there is one. */
+    public static VerifiedEnd ofMarker(Path folder) {
+        ArchiveTotals marker = CleanClose.read(folder);
+        // Retention may have removed the file of an old marker.
+        return marker == null || marker.cycle < Pruning.readMarker(folder).cycle
+                ? new VerifiedEnd(By.NOBODY, RollFiles.NONE, 0, Position.ZERO)
+                : new VerifiedEnd(By.CLEAN_STOP, marker.cycle, marker.count, marker.last);
+    }
+
+    /** True if an excerpt of a file lies after the part that is checked. */
+    boolean isBefore(int file, long excerpt) {
+        return by == By.SERVER && (file > cycle || (file == cycle && excerpt >= count));
+    }
+}

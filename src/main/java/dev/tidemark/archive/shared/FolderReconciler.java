@@ -1,0 +1,193 @@
+package dev.tidemark.archive.shared;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.format.ArchiveTotals;
+import dev.tidemark.archive.shared.RowState.Mark;
+import dev.tidemark.archive.store.SmallArchive;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reconciles the folders found at a start with the rows of the shared queue. They can disagree: a kill may have come
+ * between the two writes, and the tier's copies have different ages. All calls block, and must precede any use of the
+ * streams.
+ */
+public final class FolderReconciler {
+    private static final Logger LOG = LoggerFactory.getLogger(FolderReconciler.class);
+
+    private final SharedQueue queue;
+
+    public FolderReconciler(SharedQueue queue) {
+        this.queue = queue;
+    }
+
+    /**
+     * Returns the listing without the queue's own folders, and without the folders of young streams. The queue's
+     * tombstones are added to the unfinished deletions.
+     */
+    public StreamRecords.Listing of(StreamRecords.Listing found) {
+        List<StreamRecord> streams = new ArrayList<>();
+        List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
+        Consumer<StreamRecord> take = folder -> {
+            StreamRecord counts = folder.id().name().isShared() ? null : reconcile(folder);
+            if (counts != null) {
+                (counts.deleted() ? unfinished : streams).add(counts);
+            }
+        };
+        found.streams().forEach(take);
+        unfinished.forEach(folder -> reconcileDeleted(folder.id()));
+        unfinished.addAll(queue.catalog().tombstones());
+        List<StreamRecords.BadRecord> bad = new ArrayList<>(found.bad());
+        for (StreamRecord mended : addMissingRecords(found)) {
+            // A folder that only lacked its record may have more than the row.
+            if (bad.removeIf(one -> isFolderOf(mended.id(), one))) {
+                take.accept(mended);
+            }
+        }
+        streams.sort(Comparator.comparing(record -> record.id().name()));
+        return new StreamRecords.Listing(streams, unfinished, found.absent(), bad);
+    }
+
+    /**
+     * Reconciles a folder with the row of the same name.
+     *
+     * @return the record if the stream is direct; a tombstone if it is deleted, or a newer stream has its name; null if
+     *     it is young
+     */
+    private @Nullable StreamRecord reconcile(StreamRecord folder) {
+        if (queue.catalog().hasTombstone(folder.id())) {
+            return folder.tombstone();
+        }
+        Row row = queue.rows.find(folder.id().name().value());
+        if (row == null) {
+            return folder;
+        }
+        EntryHeader head = row.head();
+        StreamRecord young = queue.rows.record(head);
+        if (!young.id().equals(folder.id())) {
+            if (young.createdMs() > folder.createdMs()) {
+                return folder.tombstone();
+            }
+            queue.rows.amend(row, head.tombstone());
+            return folder;
+        }
+        StreamRecord newer = folder.revision() > young.revision() ? folder : young;
+        if (folder.revision() < young.revision()) {
+            attempt(young, () -> queue.folders.put(young));
+        } else if (folder.revision() > young.revision()) {
+            queue.rows.amend(row, head.with(folder));
+            queue.upkeep().compactSoon();
+        }
+        settle(row, newer);
+        return row.is(Mark.DIRECT) ? newer : null;
+    }
+
+    /**
+     * Decides if a stream with both a row and a folder is young or direct. Opens the folder only if it may be ahead of
+     * the row. If the folder can't be opened, the start fails, because either may have the newer events.
+     */
+    private void settle(Row row, StreamRecord record) {
+        Summary summary = row.summary();
+        Base base = summary.base();
+        ArchiveAppender folder = queue.folders.of(record);
+        if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
+            return;
+        }
+        folder.open();
+        attempt(record, () -> new MoveRepair(queue, row, folder).run());
+        if (!summary.isBeyond(folder.totals())) {
+            // If the marker can't be written, the stream may stay young: its row is right until the folder grows.
+            if (attempt(record, () -> queue.moves.recordDirect(row)) || isAhead(folder.totals(), summary)) {
+                queue.moves.becomeDirect(row);
+            }
+        } else if (base != null) {
+            attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
+        } else {
+            queue.rows.mark(row, Mark.FOLDER_BEGUN);
+            SmallArchive all =
+                    new ArchiveParts(queue, row, record.id()).unmoved().archive();
+            if (all.totals().lastOrdinal(0) <= folder.lastOrdinal(0)
+                    || attempt(
+                            record, () -> queue.folders.write(record, row.head().keyState(), all.bytes()))) {
+                queue.moves.becomeDirect(row);
+            }
+        }
+    }
+
+    /** Runs a write that a full disk may refuse. False if it has failed. */
+    @CanIgnoreReturnValue
+    private static boolean attempt(StreamRecord stream, Runnable write) {
+        try {
+            write.run();
+            return true;
+        } catch (ArchiveException e) {
+            LOG.warn("the folder of {} and its row stay as they are: {}", stream.id(), e.getMessage());
+            return false;
+        }
+    }
+
+    private static boolean isAhead(ArchiveTotals folder, Summary summary) {
+        // The tier may have events that the row counts as lost.
+        return folder.lastOrdinal(0) > summary.count().lastOrdinal() || folder.last.isAfter(summary.last());
+    }
+
+    /**
+     * Applies a folder's tombstone to the stream's row. A kill may have come before the queue got its own tombstone.
+     */
+    private void reconcileDeleted(StreamId folder) {
+        Row row = queue.row(folder);
+        if (row != null) {
+            queue.rows.mark(row, Mark.ENDED_IN_FOLDER);
+            if (row.kind() == EntryHeader.Kind.STREAM) {
+                queue.rows.mark(row, Mark.LACKS_TOMBSTONE);
+            }
+            queue.rows.amend(row, row.head().tombstone());
+        }
+    }
+
+    /** Writes the record of each young stream whose folder is gone or has no good record. */
+    private List<StreamRecord> addMissingRecords(StreamRecords.Listing found) {
+        Set<Long> there = found.streams().stream()
+                .map(record -> record.id().generation().number())
+                .collect(Collectors.toSet());
+        List<StreamRecord> added = new ArrayList<>();
+        for (Row row : queue.rows.streams()) {
+            if (row.isYoung()
+                    && !there.contains(row.generation)
+                    && (row.hasFolder() || found.bad().stream().anyMatch(one -> isFolderOf(row.id(), one)))) {
+                if (!row.summary().start().last.equals(Position.ZERO)) {
+                    LOG.error(
+                            "the folder of {} or its record is missing: readers get a gap for what it lacks", row.id());
+                }
+                try {
+                    StreamRecord record = queue.rows.record(row.head());
+                    queue.folders.put(record);
+                    added.add(record);
+                } catch (ArchiveException e) {
+                    LOG.error("{} can't be used: {}", row.id(), e.getMessage());
+                }
+            }
+        }
+        return added;
+    }
+
+    private static boolean isFolderOf(StreamId stream, StreamRecords.BadRecord bad) {
+        return bad.folder()
+                .endsWith(Path.of(stream.name().diskName(), stream.generation().toString()));
+    }
+}

@@ -1,0 +1,91 @@
+package dev.tidemark.archive.shared;
+
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.StreamSettings;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Brings a shard's shared queue up to date for a new owner. The queue is a copy from the tier, and Redis has every
+ * later change: a stream leaves Redis only when the tier has its newest entry. All calls block, and must precede any
+ * use of the streams.
+ */
+public final class QueueCatchUp {
+    private final SharedQueue queue;
+
+    /** Writes an empty entry. Once the tier has that entry, late uploads of earlier owners are ignored. */
+    public QueueCatchUp(SharedQueue queue) {
+        this.queue = queue;
+        if (queue.inTier().entries() != null && queue.log().end() > 0) {
+            queue.rows.copiedThrough = queue.log().end();
+            queue.writer().now(Change.of(EntryHeader.of(EntryHeader.Kind.MARK)));
+        }
+    }
+
+    /** True if the queue has a stream, or its tombstone. */
+    public boolean knows(StreamId stream) {
+        return queue.row(stream) != null;
+    }
+
+    /** The newest event of all streams; {@link Position#ZERO} if there is none. */
+    public Position newest() {
+        return queue.rows.streams().stream().map(row -> row.summary().last()).reduce(Position.ZERO, Position::max);
+    }
+
+    /**
+     * Writes the creations, changes and deletions that the queue lacks.
+     *
+     * @param inRedis records and tombstones
+     * @param defaults settings of streams that don't set their own
+     * @return the records that need folders
+     */
+    public List<StreamRecord> catchUp(Collection<StreamRecord> inRedis, StreamSettings defaults) {
+        List<StreamRecord> folders = new ArrayList<>();
+        // The tombstones come first, because new streams may have their names.
+        for (boolean deleted : List.of(true, false)) {
+            List<CompletableFuture<Void>> writes = new ArrayList<>();
+            for (StreamRecord record : inRedis) {
+                if (record.deleted() != deleted) {
+                    continue;
+                }
+                Row row = queue.row(record.id());
+                if (row == null) {
+                    add(record, defaults, writes, folders);
+                } else if (row.kind() == EntryHeader.Kind.STREAM && deleted) {
+                    writes.add(queue.changes().bury(record.id()));
+                } else if (row.kind() == EntryHeader.Kind.STREAM
+                        && record.revision() > queue.rows.record(row.head()).revision()) {
+                    writes.add(queue.changes().replace(record));
+                }
+            }
+            if (!writes.isEmpty()) {
+                queue.writer().flush();
+                writes.forEach(SharedWriter::await);
+            }
+        }
+        return folders;
+    }
+
+    /** Adds a stream that the queue lacks. If another stream has the same name, the newer one stays. */
+    private void add(
+            StreamRecord record,
+            StreamSettings defaults,
+            List<CompletableFuture<Void>> writes,
+            List<StreamRecord> folders) {
+        Row other = queue.rows.find(record.id().name().value());
+        if (record.deleted() || (other != null && other.head().timeMs() > record.createdMs())) {
+            folders.add(record.deleted() ? record : record.tombstone());
+        } else if (queue.takes(record, defaults.givingWayTo(record.settings()))) {
+            if (other != null) {
+                writes.add(queue.changes().bury(other.head().id()));
+            }
+            writes.add(queue.changes().create(record));
+        } else {
+            folders.add(record);
+        }
+    }
+}

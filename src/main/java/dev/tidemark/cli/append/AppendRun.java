@@ -1,0 +1,495 @@
+package dev.tidemark.cli.append;
+
+import dev.tidemark.cli.history.ExportNotes;
+import dev.tidemark.cli.terminal.CommandFailure;
+import dev.tidemark.cli.terminal.Terminal;
+import dev.tidemark.client.Appended;
+import dev.tidemark.client.Expect;
+import dev.tidemark.client.Producer;
+import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
+import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.LineReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the lines of an input in batches, each only after the previous one was acknowledged. Each run is a producer of its own, so a batch that got no response
+ * can be sent again, and is still stored once. If a batch's outcome stays unknown, the run stops and names the lines in question.
+ *
+ * <p>Used by one thread; {@link #report} and {@link #isUnreachable} may be called by another.
+ */
+public final class AppendRun {
+    static final int BATCH_LINES_MAX = 1_000;
+    static final int BATCH_BYTES_MAX = 1 << 20;
+    /** Extra time for a try that begins just before the end. If such a try were cut short, its outcome would stay unknown. */
+    private static final Duration LAST_TRY = Duration.ofMinutes(1);
+    /** Least duration of an outage that is reported. */
+    private static final long OUTAGE_NS = 2_000_000_000L;
+
+    private static final long REFUSED_PAUSE_MS = 2_000;
+    private static final int NOT_UNDERSTOOD = 400;
+    /** Statuses of refusals that are about what was sent. */
+    private static final Set<Integer> ABOUT_LINES = Set.of(NOT_UNDERSTOOD, 413, 415, 422);
+
+    /** Refusals which say that the server has stored a request of this number. */
+    private static final Set<String> NUMBER_USED =
+            Set.of("urn:tidemark:problem:body_changed", "urn:tidemark:problem:seq_expired");
+
+    private static final String FINISHED = "urn:tidemark:problem:finished";
+    private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
+
+    private final TidemarkClient client;
+    private final InputAdvice advice;
+    private Producer producer;
+    private UnaryOperator<Producer> options = UnaryOperator.identity();
+    private Expect expect = Expect.anything();
+    private boolean repeating;
+    private final Terminal terminal;
+    private final LineRules rules;
+    private final Retry retry;
+    private int batchLinesMax = BATCH_LINES_MAX;
+    private long batchBytesMax = BATCH_BYTES_MAX;
+    private long begunNs;
+    /** Status of the failure that was reported last; -1 if none was reported since the last stored batch. */
+    private int reportedStatus = -1;
+    /** The lines that go with the next batch. */
+    private final List<Batch.Line> lines = new ArrayList<>();
+
+    private long lineBytes;
+    /** The end of the summary, which reports the finish. */
+    private String finished = "";
+
+    /** The reason of the finish that follows the input; null for none. Written by any thread. */
+    private volatile @Nullable String finish;
+
+    // written by the running thread, read by any
+    private volatile AppendTally done = AppendTally.NONE;
+    private volatile boolean unreachable;
+    private volatile @Nullable Batch underWay;
+
+    public AppendRun(TidemarkClient.Builder server, String stream, LineRules rules, Retry retry, Terminal terminal) {
+        this(server, client -> newProducer(client, stream), rules, retry, terminal);
+    }
+
+    /** @param producer makes the producer */
+    AppendRun(
+            TidemarkClient.Builder server,
+            Function<TidemarkClient, Producer> producer,
+            LineRules rules,
+            Retry retry,
+            Terminal terminal) {
+        this.client = server.deadline(retry.time().plus(LAST_TRY))
+                .retryIf(this::mayTryAgain)
+                .build();
+        this.advice = new InputAdvice(rules, terminal);
+        this.producer = producer.apply(client).onWarning(terminal::note);
+        this.terminal = terminal;
+        this.rules = rules;
+        this.retry = retry;
+    }
+
+    private static Producer newProducer(TidemarkClient client, String stream) {
+        return client.producer(stream, "tidemark-append-" + UUID.randomUUID(), 0);
+    }
+
+    /** Sets the options of the producer, and of each producer that replaces it. */
+    void configure(UnaryOperator<Producer> with) {
+        options = with;
+        producer = with.apply(producer);
+    }
+
+    /** Sets the reason with which the stream is finished once all input is stored; null for no finish. Any thread. */
+    public void finishWith(@Nullable String reason) {
+        finish = reason;
+    }
+
+    /** Sets the condition of the first request. Each later one then expects the request before it. */
+    void expect(Expect first) {
+        expect = first;
+    }
+
+    LineRules rules() {
+        return rules;
+    }
+
+    InputAdvice advice() {
+        return advice;
+    }
+
+    /** Continues the counts of an earlier run of this process. */
+    void countOnFrom(AppendRun earlier) {
+        done = earlier.done;
+    }
+
+    /**
+     * While this is on, a batch counts as sent if the server has stored its number already, whatever that request held. Used for the first lines after a
+     * restart.
+     */
+    void repeating(boolean on) {
+        repeating = on;
+    }
+
+    // ---- lines
+
+    /**
+     * Sends all lines.
+     *
+     * @param share the part of the input that is read, as the end of the progress line
+     * @throws CommandFailure naming the lines that are stored and those that may be
+     * @throws IOException if the input can't be read; {@link #report} names the lines that were sent before
+     */
+    public void send(LineReader input, LineStep step, Supplier<String> share) throws IOException {
+        try {
+            for (byte[] line = input.next(); line != null; line = input.next()) {
+                byte[] sent = stepped(step, input.number(), line);
+                if (sent != null) {
+                    take(input.number(), sent);
+                }
+                if (!input.ready()) {
+                    sendLines();
+                }
+                terminal.progress(() -> done.events() + " events" + share.get());
+            }
+        } catch (InputBuffer.Stopped e) {
+            // The process is being stopped. The lines that came before are sent.
+        }
+        sendLines();
+        advice.ended();
+        finish();
+    }
+
+    /** Applies the step to a line. If that ends the run, the earlier lines are stored first, so that the outcome doesn't depend on where a batch ends. */
+    private byte @Nullable [] stepped(LineStep step, long number, byte[] line) {
+        try {
+            return step.apply(number, line);
+        } catch (CommandFailure e) {
+            sendLines();
+            throw ended(e);
+        }
+    }
+
+    /** Adds a line to the next batch, and first sends that batch if it is full. */
+    void take(long number, byte[] bytes) {
+        if (rules.isLeftOut(bytes)) {
+            return;
+        }
+        boolean isEnvelope = rules.type().equals(Batch.ENVELOPES);
+        if (isEnvelope && ExportNotes.isGap(bytes)) {
+            terminal.note(
+                    "line " + number + " says that the exported stream lacked events; the copy won't tell its readers: "
+                            + new String(bytes, StandardCharsets.UTF_8));
+            return;
+        }
+        advice.see(bytes);
+        Batch.Line line =
+                new Batch.Line(number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText());
+        Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
+        if (good != null) {
+            if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
+                sendLines();
+            }
+            lines.add(good);
+            lineBytes += good.size();
+        }
+    }
+
+    /** A line that isn't JSON, as text; null if it is left out. */
+    private Batch.@Nullable Line asText(Batch.Line bad) {
+        if (rules.badLines() == BadLines.text && !bad.isText()) {
+            return bad.asText();
+        }
+        done = done.plusSkipped();
+        return null;
+    }
+
+    void sendLines() {
+        if (!lines.isEmpty()) {
+            Batch batch = new Batch(lines, rules.type());
+            lines.clear();
+            lineBytes = 0;
+            sendAll(batch);
+        }
+    }
+
+    // ---- batches
+
+    /** Sends a batch, in parts if it is larger than the server allows, and without the lines that can't be stored. */
+    private void sendAll(Batch batch) {
+        try {
+            send(batch, batch.contentType(), batch.body());
+        } catch (TidemarkException e) {
+            List<Batch> parts = learnLimit(e) ? batch.split(batchLinesMax, batchBytesMax) : List.of();
+            if (parts.size() < 2) {
+                parts = withoutRefused(e, batch);
+            }
+            parts.forEach(this::sendAll);
+        }
+    }
+
+    /** True if the batch was refused because it is larger than the server allows. Later batches then keep to the server's limit. */
+    private boolean learnLimit(TidemarkException refused) {
+        String limit = refused.status() == 413 && refused.stored() == Stored.NO ? refused.field("limit") : null;
+        String max = refused.field("max");
+        if (limit == null || max == null || !max.matches("[1-9]\\d{0,17}")) {
+            return false;
+        }
+        switch (limit) {
+            case "limits.batch_events" -> batchLinesMax = (int) Math.min(batchLinesMax, Long.parseLong(max));
+            case "limits.body_bytes" -> batchBytesMax = Math.min(batchBytesMax, Long.parseLong(max));
+            default -> {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Returns the batch with its refused lines turned into text or left out, as the rules say; no batch if nothing is left.
+     *
+     * @throws CommandFailure if bad lines end the run, or if the refusal isn't about lines
+     */
+    private List<Batch> withoutRefused(TidemarkException refused, Batch batch) {
+        Set<Long> bad = refusedLines(refused, batch);
+        if (rules.badLines() == BadLines.fail || bad.isEmpty()) {
+            throw failure(refused, batch);
+        }
+        if (done.skipped() == 0) {
+            terminal.note("some lines can't be stored as they are, and are counted at the end; the first: "
+                    + withOwnHint(CommandFailure.refusal(refused, batch::numberOf), refused));
+        }
+        List<Batch.Line> rest = new ArrayList<>();
+        for (Batch.Line line : batch.lines()) {
+            if (!bad.contains(line.number())) {
+                rest.add(line);
+            } else if (refused.status() == NOT_UNDERSTOOD) {
+                Batch.Line text = asText(line);
+                rest.addAll(text == null ? List.of() : List.of(text));
+            } else {
+                done = done.plusSkipped();
+            }
+        }
+        return rest.isEmpty() ? List.of() : List.of(new Batch(rest, batch.type()));
+    }
+
+    /** Returns the input's numbers of the lines that the server has refused. In a batch of one line, that line is the refused one. */
+    private static Set<Long> refusedLines(TidemarkException refused, Batch batch) {
+        if (!ABOUT_LINES.contains(refused.status()) || isAboutCondition(refused) || refused.stored() != Stored.NO) {
+            return Set.of();
+        }
+        if (batch.lines().size() == 1) {
+            return Set.of(batch.first());
+        }
+        String named = refused.field("lines") == null ? refused.field("line") : refused.field("lines");
+        return Arrays.stream((named == null ? "" : named).split("\\D+"))
+                .filter(number -> !number.isEmpty())
+                .map(number -> batch.numberOf(Long.parseLong(number)))
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean isAboutCondition(TidemarkException refused) {
+        return refused.field("line") == null && refused.detail().contains("If-Match");
+    }
+
+    /**
+     * Sends the whole input as one event.
+     *
+     * @throws CommandFailure if the event wasn't stored, or may not have been
+     */
+    void sendWhole(String type, byte[] body) {
+        Batch batch = new Batch(List.of(new Batch.Line(1, body, false)), type);
+        try {
+            send(batch, type, body);
+        } catch (TidemarkException e) {
+            throw failure(e, batch);
+        }
+        finish();
+    }
+
+    private void finish() {
+        String reason = finish;
+        if (reason == null) {
+            return;
+        }
+        begunNs = System.nanoTime();
+        try {
+            finished = producer.finish(List.of(), reason, expect).duplicate()
+                    ? "; the stream is finished already"
+                    : "; finished";
+        } catch (TidemarkException e) {
+            CommandFailure why = CommandFailure.of(e, client.toString(), line -> line);
+            String state =
+                    e.stored() == Stored.UNKNOWN ? "the stream may not be finished: " : "the stream isn't finished: ";
+            throw ended(new CommandFailure(why.exitCode(), state + why.message()));
+        }
+    }
+
+    private void send(Batch batch, String type, byte[] body) {
+        underWay = batch;
+        begunNs = System.nanoTime();
+        while (true) {
+            try {
+                stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body, expect));
+                return;
+            } catch (TidemarkException e) {
+                if (repeating && NUMBER_USED.contains(e.type())) {
+                    continueAt(producer.seq() + 1);
+                    underWay = null;
+                    return;
+                }
+                if (passesLoss(e)) {
+                    continue;
+                }
+                if (!waitsOut(e)) {
+                    underWay = e.stored() == Stored.UNKNOWN ? batch : null;
+                    throw e;
+                }
+                reportOutage(e);
+                Terminal.pause(REFUSED_PAUSE_MS);
+            }
+        }
+    }
+
+    private void continueAt(long seq) {
+        producer = options.apply(client.producer(producer.stream(), producer.id(), 0, seq))
+                .onWarning(terminal::note);
+    }
+
+    /**
+     * Continues at the number that the server expects, and returns true if it has done so. A server that has lost the last requests, as after a restore,
+     * refuses any higher number. Without this, a run that retries forever would never store again, and neither would the restart of a followed file.
+     */
+    private boolean passesLoss(TidemarkException refused) {
+        String expected = String.valueOf(refused.field("expected_seq"));
+        if (!refused.type().equals(SEQ_GAP) || !(repeating || retry.isForever()) || !expected.matches("\\d{1,18}")) {
+            return false;
+        }
+        long lost = producer.seq() - Long.parseLong(expected);
+        if (lost > 0) {
+            terminal.note("the server has lost the lines of the last " + (lost == 1 ? "request" : lost + " requests")
+                    + " that it had acknowledged; going on with the next lines");
+            continueAt(Long.parseLong(expected));
+        }
+        return lost > 0;
+    }
+
+    private void stored(Batch batch, Appended appended) {
+        done = done.plus(batch, appended, rules);
+        expect = expect.after(appended);
+        underWay = null;
+        unreachable = false;
+        if (reportedStatus >= 0) {
+            reportedStatus = -1;
+            terminal.note("storing again");
+        }
+        advice.stored(batch);
+    }
+
+    // ---- an unreachable server
+
+    /** True if the server is worth waiting for. A server that has never responded may be the wrong one. */
+    private boolean mayBeTheRightServer(TidemarkException failed) {
+        return retry.fromTheStart()
+                || done.events() > 0
+                || failed.stored() == Stored.UNKNOWN
+                || !failed.type().equals(TidemarkException.NOT_CONNECTED);
+    }
+
+    private boolean mayTryAgain(TidemarkException failed) {
+        boolean again = mayBeTheRightServer(failed)
+                && System.nanoTime() - begunNs < retry.time().toNanos();
+        if (again) {
+            reportOutage(failed);
+        }
+        return again;
+    }
+
+    /**
+     * True if a run that retries forever should wait out this refusal, because an operator can fix it, such as a revoked token. Before its first event a run
+     * fails instead, because its command line is probably wrong.
+     */
+    private boolean waitsOut(TidemarkException refused) {
+        return retry.isForever()
+                && done.events() > 0
+                && !ABOUT_LINES.contains(refused.status())
+                && refused.status() != 412
+                && !refused.type().equals(TidemarkException.RECREATED)
+                && !refused.type().equals(FINISHED);
+    }
+
+    private void reportOutage(TidemarkException why) {
+        unreachable = true;
+        if (reportedStatus != why.status() && System.nanoTime() - begunNs > OUTAGE_NS) {
+            reportedStatus = why.status();
+            terminal.note(
+                    CommandFailure.of(why, client.toString(), line -> line).message() + "; trying again"
+                            + (retry.isForever() ? "" : " for " + retry.time().toSeconds() + "s"));
+        }
+    }
+
+    /** Number of the last line that is stored. */
+    public long throughLine() {
+        return done.throughLine();
+    }
+
+    /** Number of the next request, for a run that takes over from this one. */
+    long seq() {
+        return producer.seq();
+    }
+
+    /** True while the server is unreachable, or refuses to store. */
+    public boolean isUnreachable() {
+        return unreachable;
+    }
+
+    // ---- messages
+
+    private CommandFailure failure(TidemarkException e, Batch batch) {
+        CommandFailure why = CommandFailure.of(e, client.toString(), batch::numberOf);
+        if (!mayBeTheRightServer(e)) {
+            return why;
+        }
+        String tried = e.retryable() ? "gave up after " + retry.time().toSeconds() + "s (--retry-for): " : "";
+        return ended(new CommandFailure(why.exitCode(), tried + withOwnHint(why.message(), e)));
+    }
+
+    /** Replaces the server's hint, which is about headers and parameters, with one about this command's options. */
+    private String withOwnHint(String message, TidemarkException refused) {
+        String theirs = refused.field("hint");
+        String ours = refused.field("line") == null ? null : advice.ofRefusal(refused.status());
+        boolean replaces = theirs != null && (ours != null || refused.status() == 413);
+        return (replaces ? message.replace("; " + theirs, "") : message) + (ours == null ? "" : "; " + ours);
+    }
+
+    /** Builds the failure that ends the run, with a report of the stored events. */
+    CommandFailure ended(CommandFailure why) {
+        // The server's remark is about one batch, and would contradict the report of the whole run.
+        String cause = why.message().replaceFirst("; nothing was stored$", "");
+        return new CommandFailure(why.exitCode(), inUnits(cause) + ". " + report());
+    }
+
+    /** Names the events that are stored for certain, and those that may be. */
+    public String report() {
+        return inUnits(done.report(underWay));
+    }
+
+    /** The last line of a run that worked. */
+    String summary() {
+        return done.summary() + finished;
+    }
+
+    private String inUnits(String text) {
+        return rules.split() ? text.replaceAll("\\bline(s? \\d)", "element$1") : text;
+    }
+}

@@ -1,0 +1,117 @@
+package dev.tidemark.cli.append;
+
+import dev.tidemark.event.chunk.ByteScan;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * Lines that go in one request. Blank lines are left out.
+ *
+ * @param lines at least one
+ * @param type content type of the lines that aren't text
+ */
+record Batch(List<Line> lines, String type) {
+    static final String JSON_LINES = "application/x-ndjson";
+    static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
+
+    /**
+     * One line of the input.
+     *
+     * @param number from 1
+     * @param bytes without the line's end; not copied
+     * @param isText true if the line is stored as text, whatever it holds
+     */
+    @SuppressWarnings("ArrayRecordComponent") // nobody compares lines
+    record Line(long number, byte[] bytes, boolean isText) {
+        private static final byte[] TEXT = ascii("{\"content_type\":\"text/plain\",\"base64\":\"");
+
+        Line asText() {
+            return new Line(number, bytes, true);
+        }
+
+        /** Length in a request, roughly. */
+        long size() {
+            return isText ? TEXT.length + bytes.length * 4L / 3 + 8 : bytes.length + 10L;
+        }
+
+        private void writeEnvelope(ByteArrayOutputStream out) {
+            // Base64 holds every line as it is, also one that isn't UTF-8.
+            out.writeBytes(isText ? TEXT : ascii("{\"data\":"));
+            out.writeBytes(isText ? Base64.getEncoder().encode(bytes) : bytes);
+            out.writeBytes(ascii(isText ? "\"}" : "}"));
+        }
+
+        private static byte[] ascii(String text) {
+            return text.getBytes(StandardCharsets.US_ASCII);
+        }
+    }
+
+    Batch {
+        lines = List.copyOf(lines);
+    }
+
+    /** Number in the input of the n-th line of this batch, both from 1. */
+    long numberOf(long n) {
+        return lines.get((int) Math.max(1, Math.min(n, lines.size())) - 1).number();
+    }
+
+    long first() {
+        return numberOf(1);
+    }
+
+    long last() {
+        return numberOf(lines.size());
+    }
+
+    /** Number of lines that are stored as text. */
+    long texts() {
+        return lines.stream().filter(Line::isText).count();
+    }
+
+    /** Number of lines of text that aren't UTF-8. */
+    long notUtf8() {
+        return lines.stream()
+                .filter(line -> line.isText() && !ByteScan.isUtf8(line.bytes(), 0, line.bytes().length))
+                .count();
+    }
+
+    /** Content type of the request: envelopes if JSON and text go together. */
+    String contentType() {
+        return texts() > 0 ? ENVELOPES : type;
+    }
+
+    byte[] body() {
+        boolean wrapped = texts() > 0 && !type.equals(ENVELOPES);
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        for (Line line : lines) {
+            if (wrapped || line.isText()) {
+                line.writeEnvelope(body);
+            } else {
+                body.writeBytes(line.bytes());
+            }
+            body.write('\n');
+        }
+        return body.toByteArray();
+    }
+
+    /** Splits the lines into smaller batches. A line that is larger than the limit goes alone. */
+    List<Batch> split(int linesMax, long bytesMax) {
+        List<Batch> parts = new ArrayList<>();
+        List<Line> part = new ArrayList<>();
+        long bytes = 0;
+        for (Line line : lines) {
+            if (!part.isEmpty() && (part.size() >= linesMax || bytes + line.size() > bytesMax)) {
+                parts.add(new Batch(part, type));
+                part = new ArrayList<>();
+                bytes = 0;
+            }
+            part.add(line);
+            bytes += line.size();
+        }
+        parts.add(new Batch(part, type));
+        return parts;
+    }
+}

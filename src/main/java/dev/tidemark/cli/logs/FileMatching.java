@@ -1,0 +1,340 @@
+package dev.tidemark.cli.logs;
+
+import dev.tidemark.cli.logs.LogFolder.Listing;
+import dev.tidemark.cli.logs.Progress.UnrelatedFile;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies the files of one listing. There is one rule: each known position belongs to the oldest file that has its bytes. A remaining file is a later part
+ * of the log if it was changed since, if it isn't a {@link UnrelatedFile}, and if its name is of the log's kind.
+ *
+ * <p>The oldest file is the right one, because several files have the same bytes if a program begins each with the same lines. If the file that was being read
+ * is gone, a shorter one counts as its copy if it begins alike for half its length or 64 KiB. The newest 1,000 strangers are remembered. Names such as {@code
+ * app.2.log} are learnt at the first rotation of lines that were read.
+ */
+final class FileMatching {
+    static final int STRANGERS_MAX = 1_000;
+
+    private static final int PROOF_BYTES = 4 << 10;
+
+    private final Progress progress;
+    private final Listing listing;
+    /** Files that belong to no known position, oldest first. */
+    private final List<LogFile> rest = new ArrayList<>();
+
+    private final Set<LogFile> strangers = new HashSet<>();
+    /** Files of earlier positions, by their index in the progress. */
+    private final Map<Integer, LogFile> earlier = new LinkedHashMap<>();
+
+    private final @Nullable LogFile current;
+    private @Nullable LogFile copy;
+
+    FileMatching(Progress progress, Listing listing) throws IOException {
+        this.progress = progress;
+        this.listing = listing;
+        LogPosition place = progress.current();
+        List<LogFile> recent = new ArrayList<>();
+        for (LogFile file : listing.rotated()) {
+            if (isStranger(file)) {
+                strangers.add(file);
+            } else if (file.modifiedUs() >= progress.sinceUs()
+                    || file.inode() == place.inode()
+                    || isOldProof(place, file)) {
+                recent.add(file);
+            }
+        }
+        rest.addAll(LogNames.oldestFirst(recent));
+        // Stronger evidence goes first: an unchanged file, then the position with more bytes before it.
+        findEarlier((left, file) ->
+                file.inode() == left.inode() && file.modifiedUs() == left.modifiedUs() && left.fits(file));
+        findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
+        findEarlier((left, file) -> left.offset() > place.offset() && isChangedInto(left, file, recent));
+        current = findCurrent(place);
+        rest.remove(current);
+        findEarlier((left, file) -> isChangedInto(left, file, recent));
+    }
+
+    @FunctionalInterface
+    private interface Evidence {
+        boolean holds(LogPosition place, LogFile file) throws IOException;
+    }
+
+    /** The file of the current position; null if it is gone. */
+    @Nullable
+    LogFile current() {
+        return current;
+    }
+
+    /** The file of an earlier position; null if that is history, or gone. */
+    @Nullable
+    LogFile earlier(int index) {
+        return earlier.get(index);
+    }
+
+    /** A file that was skipped because the newest file begins with all of it. */
+    @Nullable
+    LogFile copy() {
+        return copy;
+    }
+
+    Listing listing() {
+        return listing;
+    }
+
+    // ---- positions
+
+    /**
+     * True if an older file holds the position of a state file that has nothing else, and so doesn't say when its file began. The file must have the same time,
+     * or enough matching bytes.
+     */
+    private static boolean isOldProof(LogPosition place, LogFile file) throws IOException {
+        boolean isProof = file.modifiedUs() == place.modifiedUs()
+                || (place.offset() > PROOF_BYTES && !(file instanceof GzipLogFile));
+        return place.head().isEmpty() && place.offset() > 0 && isProof && place.isIn(file);
+    }
+
+    /** True if the file of an earlier position was written to or compressed again. Bytes that other files have too aren't evidence of that. */
+    private boolean isChangedInto(LogPosition left, LogFile file, List<LogFile> recent) throws IOException {
+        if (left.offset() == 0 || listing.hasFileOf(left.modifiedUs()) || !left.isIn(file)) {
+            return false;
+        }
+        LogFile live = listing.live();
+        return (live == null || !left.isIn(live))
+                && first(recent, left, (place, other) -> !other.equals(file) && place.isIn(other)) == null;
+    }
+
+    private void findEarlier(Evidence proof) throws IOException {
+        for (int i = 0; i < progress.earlier().size(); i++) {
+            LogFile file = earlier.containsKey(i)
+                    ? null
+                    : first(rest, progress.earlier().get(i), proof);
+            if (file != null) {
+                earlier.put(i, file);
+                rest.remove(file);
+            }
+        }
+    }
+
+    private @Nullable LogFile findCurrent(LogPosition place) throws IOException {
+        LogFile live = listing.live();
+        boolean inLive = live != null && place.isIn(live);
+        boolean stayed = inLive && live != null && live.inode() == place.inode();
+        // At a file's beginning, no bytes distinguish app-20261224.log from a neighbour.
+        boolean mayBeDated =
+                place.offset() > 0 || (!stayed && progress.rotatedName().isEmpty());
+        List<LogFile> usual = rest.stream()
+                .filter(file -> isOfKnownKind(file) || (mayBeDated && listing.isDated(file)))
+                .toList();
+        LogFile file =
+                first(usual, place, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
+        if (stayed && file == null) {
+            copy = first(usual, place, LogPosition::isIn);
+            return live;
+        }
+        if (file == null) {
+            file = first(rest, place, (known, other) -> other.inode() == known.inode() && known.isIn(other));
+        }
+        if (file == null && place.offset() > 0) {
+            file = first(rest, place, LogPosition::isIn);
+        }
+        if (file != null) {
+            return original(file, usual, place);
+        }
+        if (!inLive) {
+            file = shortCopy(usual, place);
+        }
+        if (file == null && !inLive && !place.head().isEmpty()) {
+            file = shortCopy(rest, place);
+        }
+        return file == null && inLive ? live : file;
+    }
+
+    /** Returns the original if {@code holder} is a copy after which no truncation came. Usually {@code holder} isn't a copy, and is returned itself. */
+    private LogFile original(LogFile holder, List<LogFile> usual, LogPosition place) throws IOException {
+        LogFile file = holder;
+        if (place.offset() > 0 && file.inode() == place.inode()) {
+            return file;
+        }
+        List<LogFile> others = new ArrayList<>(usual.subList(usual.indexOf(holder) + 1, usual.size()));
+        if (place.offset() == 0 && listing.live() != null) {
+            others.add(listing.live());
+        }
+        for (LogFile other : others) {
+            if (file.end().isIn(other) && other.size() > file.size()) {
+                file = other;
+            }
+        }
+        return file;
+    }
+
+    /**
+     * Finds the copy that ends before the position: the last one that was made before the position was reached. A newer file counts only if no later part of
+     * the log comes before it, because a short file may just begin with the same lines.
+     */
+    private @Nullable LogFile shortCopy(List<LogFile> files, LogPosition place) throws IOException {
+        LogFile copy = null;
+        boolean isBehindLaterPart = false;
+        for (LogFile file : files) {
+            boolean isNewer = file.modifiedUs() > place.modifiedUs();
+            boolean isOlder = file.modifiedUs() < place.modifiedUs();
+            boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : isOlder;
+            if (mayBe && place.isAfterEndOf(file) && (isOlder || !mayBeHalfCopied(file))) {
+                copy = file;
+            }
+            isBehindLaterPart |= isNewer && isOfKnownKind(file);
+        }
+        return copy;
+    }
+
+    private static @Nullable LogFile first(List<LogFile> files, LogPosition place, Evidence proof) throws IOException {
+        for (LogFile file : files) {
+            if (proof.holds(place, file)) {
+                return file;
+            }
+        }
+        return null;
+    }
+
+    // ---- later parts
+
+    /** The files after the current one in their order; the newest file is the last. */
+    List<LogFile> later() throws IOException {
+        LogFile live = listing.live();
+        if (live != null && live.equals(current)) {
+            return List.of();
+        }
+        List<LogFile> parts = new ArrayList<>();
+        for (LogFile file : rest) {
+            if (file.modifiedUs() >= progress.sinceUs() && isOfTheLogsKind(file) && !isCopyOfCurrent(file)) {
+                parts.add(file);
+            }
+        }
+        List<LogFile> later = new ArrayList<>(LogNames.oldestFirst(parts));
+        // Only a single file can be an unfinished copy. Checking each file would inflate compressed ones too early.
+        if (later.size() == 1 && listing.isCopyOfLive(later.get(0))) {
+            copy = later.remove(0);
+        }
+        if (live != null && !live.isEmpty()) {
+            later.add(live);
+        }
+        return later;
+    }
+
+    /** Files that changed since, but whose names don't say that they belong to the log. */
+    List<LogFile> doubtful() {
+        return rest.stream().filter(file -> !isOfTheLogsKind(file)).toList();
+    }
+
+    /** True for worker.log.2, and for worker-2.log only if the current position was found in a file such as worker-1.log. */
+    private boolean isOfTheLogsKind(LogFile file) {
+        return isOfKnownKind(file)
+                || (current == null
+                        ? progress.rotatedName().isEmpty() && listing.isDated(file)
+                        : LogNames.isAlike(file.name(), current.name()));
+    }
+
+    private boolean isOfKnownKind(LogFile file) {
+        return listing.isUsual(file) || LogNames.isAlike(file.name(), progress.rotatedName());
+    }
+
+    /** Files that have nothing but the beginning of the current one: copies after which no truncation came. */
+    List<LogFile> copiesOfCurrent() throws IOException {
+        List<LogFile> copies = new ArrayList<>();
+        for (LogFile file : rest) {
+            if (isOfTheLogsKind(file) && isCopyOfCurrent(file) && !mayBeHalfCopied(file)) {
+                copies.add(file);
+            }
+        }
+        return copies;
+    }
+
+    /**
+     * True if the file may be the beginning of a copy of the newest file. Its few bytes can fit any other file of the log. The size is checked last, because
+     * the copy may have been completed, and the newest file truncated, since the listing.
+     */
+    private boolean mayBeHalfCopied(LogFile file) throws IOException {
+        LogPosition end = file.end();
+        return end.start() == end.offset() || listing.isCopyOfLive(file) || file.size() != end.offset();
+    }
+
+    private boolean isCopyOfCurrent(LogFile file) throws IOException {
+        return current != null && file.end().isIn(current);
+    }
+
+    // ---- strangers
+
+    private boolean isStranger(LogFile file) throws IOException {
+        if (progress.strangers().stream().anyMatch(stranger -> isUnchanged(stranger.end(), file))) {
+            return true;
+        }
+        int name = LogNames.unpacked(file.name()).hashCode();
+        for (UnrelatedFile stranger : progress.strangers()) {
+            LogPosition end = stranger.end();
+            boolean grown = name == stranger.name() && file.inode() == end.inode();
+            // Compressing or copying may change name, number and time. The content stays.
+            boolean remade = !grown
+                    && file.modifiedUs() >= progress.sinceUs()
+                    && file.inode() != progress.current().inode()
+                    && listing.rotated().stream().noneMatch(other -> isUnchanged(end, other))
+                    && file.size() == end.offset();
+            if ((grown || remade) && end.isIn(file)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isUnchanged(LogPosition end, LogFile file) {
+        return file.inode() == end.inode() && file.modifiedUs() == end.modifiedUs();
+    }
+
+    /**
+     * The newest files that lie beside the log while the current position is in its newest file.
+     *
+     * @param isFirst true if no line was read so far, so that the position is no evidence
+     */
+    List<UnrelatedFile> strangers(boolean isFirst) throws IOException {
+        List<LogFile> newest = listing.rotated().stream()
+                .filter(file -> !(file instanceof GzipLogFile) || file.modifiedUs() >= progress.sinceUs())
+                .filter(file -> strangers.contains(file) || (!earlier.containsValue(file) && !isOfEarlier(file)))
+                .sorted(Comparator.comparingLong(LogFile::modifiedUs).reversed())
+                .limit(STRANGERS_MAX)
+                .toList();
+        List<UnrelatedFile> found = new ArrayList<>();
+        for (LogFile file : newest) {
+            if (strangers.contains(file)
+                    || file.modifiedUs() < progress.sinceUs()
+                    || !(isFirst
+                            ? listing.isCopyOfLive(file)
+                            : progress.current().fits(file))) {
+                LogPosition end = endOf(file);
+                // A file of only NULs may be the beginning of a copy.
+                if (end.start() < end.offset()) {
+                    found.add(new UnrelatedFile(file.name().hashCode(), end));
+                }
+            }
+        }
+        return found;
+    }
+
+    private LogPosition endOf(LogFile stranger) throws IOException {
+        for (UnrelatedFile known : progress.strangers()) {
+            if (isUnchanged(known.end(), stranger)) {
+                return known.end();
+            }
+        }
+        return stranger.end();
+    }
+
+    private boolean isOfEarlier(LogFile file) {
+        return progress.earlier().stream().anyMatch(left -> left.modifiedUs() == file.modifiedUs());
+    }
+}

@@ -1,0 +1,129 @@
+package dev.tidemark.client;
+
+import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.Backoff;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tries a call until it succeeds, is refused for good, or runs out of time. Only for calls that may be made twice. Thread-safe; each call waits on the caller's
+ * thread.
+ */
+final class RetryPolicy {
+    private static final long FIRST_WAIT_MS = 50;
+    private static final long LONGEST_WAIT_MS = 2_000;
+
+    private static final Duration LIMIT_MAX = Duration.ofDays(365);
+
+    private final Time time;
+    private final Duration deadline;
+    private final Duration responseWithin;
+    private final Predicate<TidemarkException> retryIf;
+
+    /**
+     * @param deadline time for all tries of a call together; no further try begins after it
+     * @param responseWithin longest wait for the response of one try
+     * @param retryIf asked before each further try
+     */
+    RetryPolicy(Time time, Duration deadline, Duration responseWithin, Predicate<TidemarkException> retryIf) {
+        this.time = time;
+        this.deadline = deadline;
+        this.responseWithin = responseWithin;
+        this.retryIf = retryIf;
+    }
+
+    /** Checks a time limit that the user has chosen. */
+    static Duration limit(Duration time) {
+        if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(LIMIT_MAX) > 0) {
+            throw new IllegalArgumentException("a time limit is 1ms to " + LIMIT_MAX.toDays() + "d");
+        }
+        return time;
+    }
+
+    /** Returns a policy with a single try of at most this time. */
+    RetryPolicy once(Duration within) {
+        return new RetryPolicy(time, within, responseWithin, failed -> false);
+    }
+
+    /** Returns a policy with a single try, and the same time limits. */
+    RetryPolicy once() {
+        return new RetryPolicy(time, deadline, responseWithin, failed -> false);
+    }
+
+    /**
+     * Makes a call that stores nothing, or has the same effect when made twice.
+     *
+     * @param call one try; gets the time that it may take
+     * @throws TidemarkException the failure of the last try
+     */
+    <T> T call(Function<Duration, T> call) {
+        return run(call, false);
+    }
+
+    /**
+     * Makes an append.
+     *
+     * @param call one try; gets the time that it may take
+     * @throws TidemarkException the failure of the last try; its {@code stored} covers the earlier tries too
+     */
+    <T> T append(Function<Duration, T> call) {
+        return run(call, true);
+    }
+
+    private <T> T run(Function<Duration, T> call, boolean append) {
+        long endNs = time.nowNs() + deadline.toNanos();
+        Backoff backoff = new Backoff(FIRST_WAIT_MS, LONGEST_WAIT_MS, new SplittableRandom());
+        boolean maybeStored = false;
+        @Nullable TidemarkException answer = null;
+        while (true) {
+            try {
+                long leftNs = Math.max(1_000_000, endNs - time.nowNs());
+                return call.apply(Duration.ofNanos(Math.min(leftNs, responseWithin.toNanos())));
+            } catch (TidemarkException failure) {
+                maybeStored |= mayHaveStored(failure);
+                // The last try may have had no time for a response. The server's earlier response is then the more
+                // useful error.
+                boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
+                TidemarkException e = tooLate && answer != null ? answer : failure;
+                answer = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : answer;
+                Stored stored = append ? maybeStored ? Stored.UNKNOWN : Stored.NO : null;
+                TidemarkException soFar = e.with(stored, "");
+                if (!e.retryable() || !retryIf.test(soFar)) {
+                    throw soFar;
+                }
+                long leftMs = (endNs - time.nowNs()) / 1_000_000;
+                // Try once more even if the server asks for a longer pause than the caller can wait.
+                long waitMs = Math.min(e.retryAfterMs(), leftMs / 2) + backoff.nextMs();
+                if (leftMs <= waitMs) {
+                    throw e.with(
+                            stored, " (given up: no more tries within the deadline of " + deadline.toMillis() + " ms)");
+                }
+                pause(waitMs, stored);
+            }
+        }
+    }
+
+    /** True if a failed call may have had its effect anyway. */
+    static boolean mayHaveStored(TidemarkException e) {
+        if (e.stored() != null) {
+            return e.stored() == Stored.UNKNOWN;
+        }
+        return switch (e.type()) {
+            case TidemarkException.NOT_CONNECTED -> false;
+            case TidemarkException.CONNECTION_LOST, TidemarkException.INTERRUPTED, TidemarkException.NOT_UNDERSTOOD ->
+                true;
+            default -> e.status() >= 500;
+        };
+    }
+
+    private void pause(long ms, @Nullable Stored stored) {
+        try {
+            time.sleepMs(ms);
+        } catch (InterruptedException e) {
+            throw Http.interrupted(e).with(stored, "");
+        }
+    }
+}

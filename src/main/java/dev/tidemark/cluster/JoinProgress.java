@@ -1,0 +1,62 @@
+package dev.tidemark.cluster;
+
+import java.util.Map;
+
+/**
+ * Decides if a newly started node has received its share of the shards, so that a rolling update may continue. Once
+ * reached, that state is final, so no later fault takes the node out of service. Written on the node's event loop; any
+ * thread reads.
+ */
+final class JoinProgress {
+    private final String me;
+    private final NodeLiveness members;
+    private final Owners owners;
+
+    private volatile boolean isOver;
+    private volatile String awaited = "the node hasn't joined the cluster yet";
+
+    JoinProgress(String me, NodeLiveness members, Owners owners) {
+        this.me = me;
+        this.members = members;
+        this.owners = owners;
+    }
+
+    /**
+     * Checks the node's progress. Called repeatedly until {@link #isOver} is true.
+     *
+     * @param served number of shards that this node serves
+     * @param isInterim true if one of them lacks its archives
+     */
+    void update(int served, boolean isInterim) {
+        Map<String, NodeLine> others = members.present();
+        others.remove(me);
+        int most = others.values().stream()
+                .mapToInt(line -> line.serving().size())
+                .max()
+                .orElse(0);
+        String missing = "";
+        if (!members.haveAllReported() || !owners.areServed() || !owners.isSettled(me)) {
+            missing = "some shards have no owner, or are moving";
+        } else if (served + 1 < most) {
+            missing = "the node has " + served + " shards, and another one has " + most;
+        } else if (isInterim) {
+            missing = "the node is fetching the archives of its shards";
+        }
+        isOver = missing.isEmpty();
+        // Count as available if no established node accepts shards. Otherwise one fault would keep all new nodes out of
+        // service.
+        boolean isNeeded = served > 0
+                && others.values().stream()
+                        .noneMatch(line -> line.accepting() && line.phase() == NodeLine.Phase.SERVING);
+        awaited = isNeeded ? "" : missing;
+    }
+
+    boolean isOver() {
+        return isOver;
+    }
+
+    /** The reason why the node shouldn't count as available yet; empty if it should. */
+    String awaited() {
+        return awaited;
+    }
+}

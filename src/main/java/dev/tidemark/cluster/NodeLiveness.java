@@ -1,0 +1,339 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.event.StoredFormat;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failure detector: it tracks the nodes of the cluster, and which of them are alive. A node is alive if its line in
+ * the table changes. It is dead if its line hasn't changed for a while, or sooner if its port refuses connections. A
+ * node that was never seen alive is neither at first. A slow node gets more time: see {@link Pauses}.
+ *
+ * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't respond to this node. So
+ * no node counts as dead because Redis was unreachable, or because this process was paused. Owned by the node's event
+ * loop.
+ */
+final class NodeLiveness {
+    /** Silence after which a node's port is probed. */
+    private static final long PROBE_AFTER_MS = 300;
+    /** Silence after which a node is dead if its port refuses connections. */
+    private static final long REFUSING_MS = 500;
+    /** Least time between two refused connections for them to count as two. */
+    private static final long APART_MS = 50;
+    /** Silence after which the line of a dead node is removed. */
+    private static final long REMOVED_MS = 60_000;
+
+    /**
+     * Pause between two probes of a node that may be paused. Each connection stays in the accept queue of its port,
+     * which is finite.
+     */
+    private static final long SLEEPER_MS = 2_000;
+
+    /**
+     * Number of heartbeats that a node needs to pass on news: it learns from the response to one, and reports with the
+     * next.
+     */
+    private static final int LINES_TO_REPORT = 2;
+
+    private final String me;
+    private final long deadAfterMs;
+    private final SortedMap<String, Seen> nodes = new TreeMap<>();
+    /** The nodes that had a line in the last response from Redis. */
+    private Set<String> listed = Set.of();
+
+    private long watchedMs;
+    private long newsMs;
+    private boolean joined;
+    private long wentBackMs = Long.MIN_VALUE / 2;
+    private long heardMs = Long.MIN_VALUE / 2;
+
+    NodeLiveness(String me, long deadAfterMs) {
+        this.me = me;
+        this.deadAfterMs = deadAfterMs;
+    }
+
+    /** A line, and what is known of its node since it was written. */
+    private final class Seen {
+        private final String text;
+        private final NodeLine line;
+        private final long sinceMs;
+        /** The time of the node's first line. */
+        private final long firstMs;
+        /** True if the line has changed at least once, which shows that the node was alive. */
+        private final boolean hasChanged;
+        /** True if Redis came back with this line, which is older than the one before. */
+        private final boolean old;
+
+        /**
+         * For a node that joined before this one, the number of further lines until it has reported all that it knows.
+         */
+        private final int linesToWait;
+
+        private final Pauses pauses;
+
+        private boolean missing;
+        private long refusedMs = Long.MAX_VALUE;
+        private boolean refusedTwice;
+
+        // For a dead node of an older version: the time of the last probe, the time of the last accepted connection,
+        // and whether it has refused one.
+        private long probedMs = Long.MIN_VALUE / 2;
+        private long acceptedMs = Long.MIN_VALUE / 2;
+        private boolean ended;
+
+        Seen(String text, NodeLine line, @Nullable Seen before) {
+            this.text = text;
+            this.line = line;
+            sinceMs = watchedMs;
+            firstMs = before == null ? watchedMs : before.firstMs;
+            hasChanged = before != null;
+            // An ordinary failover may cost one heartbeat, because heartbeats don't wait for a replica.
+            old = before != null && NodeLine.beat(text) < NodeLine.beat(before.text) - 1;
+            linesToWait = before == null ? (joined ? 0 : LINES_TO_REPORT) : Math.max(0, before.linesToWait - 1);
+            pauses = before == null ? new Pauses(deadAfterMs) : before.pauses;
+            if (before != null) {
+                pauses.ended(sinceMs - before.sinceMs, sinceMs);
+            }
+        }
+    }
+
+    /**
+     * Updates the nodes from the table that Redis has returned. A missing line counts as unchanged.
+     *
+     * @param removed nodes whose lines were removed on purpose, so that their absence is no sign of an older Redis
+     */
+    void update(Map<String, String> lines, Set<String> removed, long nowMs) {
+        long pauseMs = nowMs - heardMs;
+        heardMs = nowMs;
+        watchedMs += pauseMs > deadAfterMs / 2 ? 0 : pauseMs;
+        lines.forEach((node, text) -> {
+            Seen before = nodes.get(node);
+            if (before == null || !before.text.equals(text)) {
+                NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
+                newsMs = same == null ? watchedMs : newsMs;
+                Seen seen = new Seen(text, same == null ? NodeLine.of(text) : same, before);
+                wentBackMs = seen.old ? watchedMs : wentBackMs;
+                nodes.put(node, seen);
+            }
+        });
+        // Forget nodes that left in order without a closed line being seen here: they had no shards, or this node was
+        // paused.
+        nodes.entrySet()
+                .removeIf(node -> removed.contains(node.getKey())
+                        && !lines.containsKey(node.getKey())
+                        && node.getValue().line.accepting());
+        nodes.forEach((node, seen) -> {
+            // A vanished line shows that Redis has gone back, with two exceptions. Older versions don't list the lines
+            // that they remove: their own closed one, and those of long dead nodes, which this node may never have seen
+            // change.
+            if (!lines.containsKey(node)
+                    && seen.hasChanged
+                    && !seen.missing
+                    && seen.line.accepting()
+                    && !isDead(node)) {
+                seen.missing = true;
+                wentBackMs = watchedMs;
+            }
+        });
+        nodes.keySet().removeIf(node -> !lines.containsKey(node) && isDead(node));
+        joined = true;
+        listed = lines.keySet();
+    }
+
+    /** Time since Redis last responded, if that is longer than a node may be silent; otherwise 0. */
+    long unheardMs(long nowMs) {
+        return joined && nowMs - heardMs >= deadAfterMs ? nowMs - heardMs : 0;
+    }
+
+    /** The other nodes, without those that have left in order. */
+    List<ClusterView.NodeEntry> others() {
+        return nodes.entrySet().stream()
+                .filter(node -> !node.getKey().equals(me))
+                .filter(node ->
+                        listed.contains(node.getKey()) || node.getValue().line.accepting())
+                .map(node -> new ClusterView.NodeEntry(node.getKey(), node.getValue().line, isDead(node.getKey())))
+                .toList();
+    }
+
+    /** True once each node that joined before this one has reported what it knows, or is dead. */
+    boolean haveAllReported() {
+        return nodes.entrySet().stream()
+                .allMatch(node ->
+                        node.getValue().linesToWait == 0 || node.getKey().equals(me) || isDead(node.getKey()));
+    }
+
+    /** The watched time: milliseconds that have passed while Redis responded. */
+    long watchedMs() {
+        return watchedMs;
+    }
+
+    private long silentMs(Seen node) {
+        return watchedMs - node.sinceMs;
+    }
+
+    /** True if the node counts as dead. That includes a node without a line. */
+    boolean isDead(String node) {
+        Seen seen = nodes.get(node);
+        return !node.equals(me)
+                && (seen == null
+                        || silentMs(seen) >= Math.max(seen.pauses.silenceMsMax(watchedMs), seen.line.silenceMs())
+                        || (seen.refusedTwice && silentMs(seen) >= REFUSING_MS));
+    }
+
+    /** True if the node has recently written a heartbeat. */
+    boolean isLiving(String node) {
+        Seen seen = nodes.get(node);
+        return node.equals(me)
+                || (seen != null && seen.hasChanged && silentMs(seen) < deadAfterMs / 2 && !isDead(node));
+    }
+
+    /** Extra time that a slow node gets before it counts as dead; 0 for most nodes. */
+    long graceMs(String node) {
+        Seen seen = nodes.get(node);
+        return seen == null ? 0 : seen.pauses.silenceMsMax(watchedMs) - deadAfterMs;
+    }
+
+    /**
+     * True if the node's heartbeats are current: the last one is very recent, and Redis hasn't lost or rolled back its
+     * line.
+     */
+    boolean hasFreshHeartbeat(String node) {
+        Seen seen = nodes.get(node);
+        return node.equals(me)
+                || (seen != null && seen.hasChanged && !seen.old && !seen.missing && silentMs(seen) < PROBE_AFTER_MS);
+    }
+
+    /** True if a node's first line has only just appeared, so that it isn't known yet if the node is alive. */
+    boolean isNew(String node) {
+        Seen seen = nodes.get(node);
+        return seen != null && !seen.hasChanged && silentMs(seen) < PROBE_AFTER_MS;
+    }
+
+    /** True if Redis has lost or rolled back lines, and the node wasn't seen alive at least {@code ms} after that. */
+    boolean wentBackWithin(String node, long ms) {
+        Seen seen = nodes.get(node);
+        return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
+    }
+
+    /** True if a node that has joined since the table lost lines serves a shard, under whichever epoch. */
+    boolean newcomerServes(int shard) {
+        return nodes.entrySet().stream()
+                .anyMatch(node -> node.getValue().firstMs >= wentBackMs
+                        && isLiving(node.getKey())
+                        && node.getValue().line.serving().containsKey(shard));
+    }
+
+    /** The last line of a node; null if there is none. */
+    @Nullable
+    NodeLine line(String node) {
+        Seen seen = nodes.get(node);
+        return seen == null ? null : seen.line;
+    }
+
+    /** Names of all nodes that have a line. */
+    List<String> names() {
+        return List.copyOf(nodes.keySet());
+    }
+
+    /** Time since any node's line last changed in more than its heartbeat number. */
+    long calmForMs() {
+        return watchedMs - newsMs;
+    }
+
+    /** The lines of all nodes that aren't dead, by their ids. */
+    Map<String, NodeLine> present() {
+        Map<String, NodeLine> present = new TreeMap<>();
+        nodes.forEach((node, seen) -> {
+            if (!isDead(node)) {
+                present.put(node, seen.line);
+            }
+        });
+        return present;
+    }
+
+    /** Lists the silent nodes whose ports should be probed. */
+    List<String> suspects() {
+        List<String> suspects = new ArrayList<>();
+        nodes.forEach((node, seen) -> {
+            if (silentMs(seen) >= PROBE_AFTER_MS
+                    && !isDead(node)
+                    && !node.equals(me)
+                    && !seen.line.url().isEmpty()) {
+                suspects.add(node);
+            }
+        });
+        return suspects;
+    }
+
+    /** Records that a node's port refused a connection. The node's next line clears this. */
+    void refused(String node, long nowMs) {
+        Seen seen = nodes.get(node);
+        if (seen != null) {
+            seen.refusedTwice |= nowMs - seen.refusedMs >= APART_MS;
+            seen.refusedMs = Math.min(seen.refusedMs, nowMs);
+        }
+    }
+
+    /** True if the node's port has refused a connection since its last line. */
+    boolean isRefusing(String node) {
+        Seen seen = nodes.get(node);
+        return seen != null && seen.refusedMs != Long.MAX_VALUE;
+    }
+
+    /**
+     * Lists the <i>sleepers</i>: dead nodes that read only older formats, and whose processes may only be paused. Their
+     * ports haven't refused a connection, and no other node has their address now.
+     */
+    Map<String, NodeLine> sleepers() {
+        Map<String, NodeLine> sleepers = new TreeMap<>();
+        nodes.forEach((node, seen) -> {
+            boolean isOlder = seen.line.format() < StoredFormat.newest()
+                    && !seen.line.url().isEmpty();
+            if (isOlder
+                    && isDead(node)
+                    && !seen.refusedTwice
+                    && !seen.ended
+                    && present().values().stream().noneMatch(line -> line.url().equals(seen.line.url()))) {
+                sleepers.put(node, seen.line);
+            }
+        });
+        return sleepers;
+    }
+
+    /** Lists the sleepers that should be probed now, and records the time. */
+    List<String> sleepersToAsk() {
+        List<String> due = new ArrayList<>();
+        for (String node : sleepers().keySet()) {
+            Seen seen = Objects.requireNonNull(nodes.get(node));
+            if (watchedMs - seen.probedMs >= SLEEPER_MS) {
+                seen.probedMs = watchedMs;
+                due.add(node);
+            }
+        }
+        return due;
+    }
+
+    /** Records that a sleeper's port has accepted or refused a connection. */
+    void sleeperProbed(String node, boolean accepted) {
+        Seen seen = nodes.get(node);
+        if (seen != null) {
+            seen.acceptedMs = accepted ? watchedMs : seen.acceptedMs;
+            seen.ended |= !accepted;
+        }
+    }
+
+    /** Lists the nodes that have been dead for so long that their lines can be removed. */
+    List<String> removable() {
+        return nodes.entrySet().stream()
+                .filter(node -> isDead(node.getKey()) && silentMs(node.getValue()) >= REMOVED_MS)
+                .filter(node -> watchedMs - node.getValue().acceptedMs >= REMOVED_MS)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

@@ -1,0 +1,78 @@
+package dev.tidemark.cluster;
+
+import dev.tidemark.livelog.ClusterTable.Owner;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Tracks the shards whose newest events may be lost, although nothing in Redis shows it.
+ *
+ * <p>If Redis comes back with older data, a living owner uploads the events that Redis lacks. An owner that dies
+ * together with Redis leaves no trace of them. But the other nodes see the heartbeats in the table go back, so the next
+ * owner can report a gap. Each node lists the shards that it suspects in its {@link NodeLine}, for nodes that have
+ * started since. Owned by the node's event loop.
+ */
+final class SuspectedLosses {
+    /** Time that a living owner needs to reconnect to an older Redis, and to record its losses there. */
+    private static final long MARKED_MS = 5_000;
+
+    private final NodeLiveness members;
+    private final Owners owners;
+    /** The suspected shards, each with the epoch of the owner that fell silent. */
+    private final SortedMap<Integer, Long> suspected = new TreeMap<>();
+
+    /** For each shard, the last owner on this node that Redis has forgotten. */
+    private final Map<Integer, Owner> forgotten = new TreeMap<>();
+
+    SuspectedLosses(NodeLiveness members, Owners owners) {
+        this.members = members;
+        this.owners = owners;
+    }
+
+    /**
+     * Updates the suspected shards. A shard stays suspected until it is served again: by its owner, or by a successor
+     * that has reported the gap.
+     */
+    void update() {
+        for (int shard = 0; shard < owners.count(); shard++) {
+            Owner owner = owners.of(shard);
+            if (members.hasFreshHeartbeat(owner.node())) {
+                if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
+                    suspected.remove(shard);
+                }
+            } else if (owner.epoch() > 0
+                    && !members.isNew(owner.node())
+                    && members.wentBackWithin(owner.node(), MARKED_MS)) {
+                // On an empty Redis, a new node starts with epoch 1. It never counts as the owner here, so check for it
+                // separately.
+                if (members.newcomerServes(shard)) {
+                    suspected.remove(shard);
+                } else {
+                    suspected.putIfAbsent(shard, owner.epoch());
+                }
+            }
+        }
+    }
+
+    /**
+     * Suspects a shard because Redis has forgotten its interim owner on this node. Without a claim in the tier, that
+     * owner has left no trace.
+     */
+    void forgotten(int shard, Owner owner) {
+        forgotten.put(shard, owner);
+        suspected.put(shard, owner.epoch());
+    }
+
+    /** The shards that this node suspects, for its line. */
+    SortedMap<Integer, Long> own() {
+        return new TreeMap<>(suspected);
+    }
+
+    /** True if any node suspects a loss in the shard. */
+    boolean has(int shard) {
+        return suspected.containsKey(shard)
+                || members.present().values().stream()
+                        .anyMatch(line -> line.doubts().containsKey(shard));
+    }
+}

@@ -1,0 +1,253 @@
+package dev.tidemark.erase;
+
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.ReservedType;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.PositionRange;
+import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.View;
+import io.vertx.core.Future;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * Writes erasures to the records of a shard's streams, where all readers find them. An event is archived before it is
+ * erased. Any event loop.
+ */
+public final class ErasureRecorder implements EraseCalls {
+    private static final int SINGLES_MAX = 10_000;
+    private static final int SHARD_SINGLES_MAX = 1_000_000;
+    private static final int CHECKPOINT_POLLS = 30;
+    private static final long POLL_MS = 250;
+
+    private final ErasePorts ports;
+    private final Sweeper sweeper;
+    private final SharedWrites writes;
+    private final Function<byte[], String> proofOf;
+
+    /** @param proofOf returns the source's cursor in the payload of a collection's copy */
+    public ErasureRecorder(ErasePorts ports, Sweeper sweeper, Function<byte[], String> proofOf) {
+        this.proofOf = proofOf;
+        this.ports = ports;
+        this.sweeper = sweeper;
+        writes = new SharedWrites(ports.streams());
+    }
+
+    private static Problem conflict(String why) {
+        return new Problem(Problem.Kind.CONFLICT, why + "; nothing was erased");
+    }
+
+    static Problem provisional(Generation generation, Position event) {
+        return conflict("event " + generation.idText(event)
+                + " is still in the acceptance window, and can be erased after that");
+    }
+
+    @Override
+    public Future<Target> target(StreamName name) {
+        return ports.streams().use(name).map(stream -> {
+            if (stream == null) {
+                throw ports.streams().absent(name);
+            }
+            if (stream.id().generation().isAdopted()) {
+                throw conflict("stream '" + name + "' is adopted, and can only be deleted as a whole");
+            }
+            return new Target(
+                    stream.id(), stream.settings().spread(), ports.streams().collectionsOf(stream));
+        });
+    }
+
+    private Future<Void> of(StreamId id, Function<KeeperStream, Future<Void>> call) {
+        return Future.succeededFuture().compose(begun -> {
+            KeeperStream stream = ports.streams().find(id);
+            if (stream == null) {
+                throw ports.streams().absent(id.name());
+            }
+            var unused = ports.targetsOrRefuse();
+            return call.apply(stream);
+        });
+    }
+
+    @Override
+    public Future<Void> erased(StreamId id) {
+        return of(id, head -> {
+            head.erasing.countOne();
+            Problem doubt = ports.streams().ownershipRefusal();
+            return doubt == null ? Future.succeededFuture() : Future.failedFuture(doubt);
+        });
+    }
+
+    @Override
+    public Future<Void> eraseThrough(StreamId id, Position bound) {
+        return raiseHorizon(id, bound).compose(raised -> uploadRecord(id));
+    }
+
+    /**
+     * Uploads the stream's record, so that a start from the tier doesn't bring back events whose erasure was confirmed
+     * to a client.
+     */
+    private Future<Void> uploadRecord(StreamId id) {
+        return of(id, stream -> ports.targetsOrRefuse().uploadRecord(stream).mapEmpty());
+    }
+
+    /** Erases the events up to a bound, and doesn't wait for the tier to have the record. */
+    Future<Void> raiseHorizon(StreamId id, Position bound) {
+        return of(
+                id,
+                stream -> newestThrough(stream, bound)
+                        .compose(last -> last.equals(Position.ZERO)
+                                ? Future.succeededFuture()
+                                : awaitDurable(stream, last)
+                                        .compose(kept -> ports.reads().eventsThrough(stream, last))
+                                        .compose(events -> after(stream, last)
+                                                .compose(next -> revise(
+                                                        stream,
+                                                        erasure -> erasure.raised(
+                                                                last,
+                                                                events,
+                                                                next,
+                                                                ports.clock().wallMs()))))));
+    }
+
+    private Future<Position> newestThrough(KeeperStream stream, Position bound) {
+        if (!bound.isAfter(stream.erasure().through()) || bound.ms() < EventId.EPOCH_MS) {
+            return Future.succeededFuture(Position.ZERO);
+        }
+        String before = bound.ms() >= EventId.LAST_MS
+                ? null
+                : new Cursor(stream.id().generation(), EventId.firstAbove(bound)).toString();
+        return ports.reads()
+                .scan(stream.name(), new ReadRequest(null, before, null, null, 2, true, View.LIVE, true))
+                .compose(scan -> FirstEvent.event(scan, true));
+    }
+
+    private Future<Position> after(KeeperStream stream, Position event) {
+        return ports.reads()
+                .scan(
+                        stream.name(),
+                        new PositionRange(
+                                event, Position.max(event, ports.reads().watermark(stream)), 1, false))
+                .compose(scan -> FirstEvent.event(scan, false));
+    }
+
+    /** Records the first event after the horizon, once that is archived. */
+    Future<Void> recordNextEvent(KeeperStream stream) {
+        Position last = stream.erasure().through();
+        return after(stream, last)
+                .compose(next -> ports.streams()
+                        .revise(
+                                stream,
+                                erasure -> erasure.followedBy(last, Position.max(next, EventId.firstAbove(last)))));
+    }
+
+    @Override
+    public Future<Void> eraseEvent(StreamId id, Position event) {
+        return addSingle(id, event)
+                .recover(failure -> failure instanceof Problem gone && gone.kind() == Problem.Kind.EXPIRED
+                        ? unlessBlank(id, event, gone)
+                        : Future.failedFuture(failure))
+                .compose(added -> uploadRecord(id));
+    }
+
+    /**
+     * Fails with {@code gone} unless the event is a blank. The record doesn't list an imported blank, but erasing one
+     * succeeds, as a repeated erasure does.
+     */
+    private Future<Void> unlessBlank(StreamId id, Position event, Problem gone) {
+        return ports.reads()
+                .scan(id.name(), new PositionRange(event.previous(), event, 1, false))
+                .compose(scan -> scan.next(1, 1))
+                .compose(page -> page.events().stream()
+                                .anyMatch(slice ->
+                                        ReservedType.isErased(slice.chunk().type(slice.from())))
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(gone));
+    }
+
+    private Future<Void> addSingle(StreamId id, Position event) {
+        return of(id, stream -> {
+            if (stream.settings().value(Setting.CONTENT_TYPE) instanceof String type
+                    && !ContentType.base(type).equals(ContentType.JSON)) {
+                throw conflict("a stream of " + type
+                        + " can't show that one event is erased; allowed is to erase all events up to it");
+            }
+            return stream.erasure().covers(event)
+                    ? Future.succeededFuture()
+                    : ports.reads()
+                            .event(id.name(), id.generation().idText(event))
+                            .compose(found -> {
+                                if (ReservedType.is(found.type())) {
+                                    throw conflict("a finish or a notice can't be erased");
+                                }
+                                return awaitDurable(stream, event)
+                                        .compose(kept -> revise(
+                                                stream,
+                                                erasure -> withSingle(stream, erasure, event, found.payload())));
+                            });
+        });
+    }
+
+    private Erasure withSingle(KeeperStream stream, Erasure erasure, Position event, byte[] payload) {
+        if (erasure.covers(event)) {
+            return erasure;
+        }
+        Erasure blanked = erasure.with(event, ports.clock().wallMs());
+        Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
+        if (next.entries() > SINGLES_MAX
+                || sweeper.singles() + next.entries() - erasure.entries() > SHARD_SINGLES_MAX) {
+            throw conflict("allowed are " + SINGLES_MAX + " single erased events in a stream, and " + SHARD_SINGLES_MAX
+                    + " in a shard, and those of a collection count twice; erasing all events before an id makes room");
+        }
+        return next;
+    }
+
+    private Future<Void> awaitDurable(KeeperStream stream, Position event) {
+        if (event.isAfter(stream.frontier()) && (stream.snapshot(0).hasWindow() || stream.membership() != null)) {
+            throw provisional(stream.id().generation(), event);
+        }
+        return ports.awaitDurable()
+                .apply(stream, event)
+                .compose(kept -> awaitCheckpoint(stream, event, CHECKPOINT_POLLS));
+    }
+
+    /**
+     * Waits until a checkpoint covers a collection's copy. Until then, only the copy's payload shows its source's
+     * position.
+     */
+    private Future<Void> awaitCheckpoint(KeeperStream stream, Position copy, int looks) {
+        if (!copy.isAfter(stream.prunableThrough())) {
+            return Future.succeededFuture();
+        }
+        if (looks == 0) {
+            throw Problem.unavailable(Problem.Stored.NO, "the collection hasn't stored its progress yet; try again");
+        }
+        stream.pruning.checkpointWanted = copy;
+        KeeperStream checkpoints = ports.streams().find(stream.name().checkpoints());
+        return Future.all(
+                        ports.targetsOrRefuse().store(stream),
+                        checkpoints == null
+                                ? Future.succeededFuture()
+                                : ports.targetsOrRefuse().store(checkpoints),
+                        ports.pause(POLL_MS))
+                .compose(passed -> awaitCheckpoint(stream, copy, looks - 1));
+    }
+
+    private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
+        String trouble = ports.clock().trouble();
+        if (!trouble.isEmpty()) {
+            throw Problem.clock(Problem.Stored.NO, trouble);
+        }
+        return writes.revise(stream, change).andThen(ended -> {
+            stream.erasing.countOne();
+            sweeper.track(stream.record());
+        });
+    }
+}

@@ -1,0 +1,48 @@
+package dev.tidemark.erase;
+
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+
+/**
+ * The storage of a shard that may hold erased payloads: Redis, the shared queue, folders and segments. Futures complete
+ * on the caller's context.
+ */
+public interface ErasureTargets {
+    /** Completes when archive and tier have a stream's final events, and the live log is trimmed. */
+    Future<?> store(LiveStream stream);
+
+    /** Completes when the tier has a stream's record, or after a few seconds. Never fails. */
+    Future<?> uploadRecord(LiveStream stream);
+
+    // ---- Redis
+
+    /** Folds a stream's final events, and trims its live log as far as that is allowed now. */
+    Future<?> trim(LiveStream stream);
+
+    /** Has the server's own Redis rewrite its append-only file. */
+    Future<?> rewriteRedisFile();
+
+    // ---- the shared queue
+
+    /** True while the shared queue has an outdated record of a stream, and so doesn't know its erasures. */
+    boolean isLeavingQueue(StreamId stream);
+
+    /** Sweeps the shared queue, and its copy in the tier. */
+    Future<?> sweepQueue();
+
+    // ---- a stream's own files
+
+    Future<?> sweepFolder(LiveStream stream, Erasure erasure);
+
+    Future<?> sweepSegments(LiveStream stream, Erasure erasure);
+
+    /** False until the tier is listed. Before that, {@link #hasUnsweptSegment} finds nothing. */
+    boolean knowsSegments();
+
+    /**
+     * True if a segment in use has an erased payload, such as a segment that an old owner has uploaded late. No I/O.
+     */
+    boolean hasUnsweptSegment(StreamId stream, Erasure erasure);
+}

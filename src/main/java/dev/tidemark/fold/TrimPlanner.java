@@ -1,0 +1,220 @@
+package dev.tidemark.fold;
+
+import dev.tidemark.event.Event;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.livelog.LiveLogPage;
+import dev.tidemark.livelog.LiveLogReader;
+import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.StreamSnapshot;
+import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Translates the bounds of retention into the position at which a stream's live log should begin. Events that were
+ * folded since the start are in the {@link TrimIndex}. Earlier ones are read from Redis and added to that index. Runs
+ * on the stream's lane.
+ */
+final class TrimPlanner {
+    private static final int PAGE = 500;
+
+    private final LiveLogReader reader;
+
+    TrimPlanner(LiveLogReader reader) {
+        this.reader = reader;
+    }
+
+    /** The position below which retention wants entries removed, before W caps it. */
+    Position retentionBound(StreamFold fold, TrimBounds.Bounds wanted) {
+        StreamSnapshot memory = fold.stream.snapshot();
+        Position below = wanted.keepFrom();
+        if (wanted.keepEvents() < memory.lastOrdinal()) {
+            long gone = memory.lastOrdinal() - wanted.keepEvents();
+            Position firstKept = memory.positionOf(gone + 1);
+            below = Position.max(
+                    below,
+                    firstKept != null ? firstKept : positionAfter(fold.spans().endingAtOrBelow(gone)));
+        }
+        if (wanted.keepBytes() < Long.MAX_VALUE) {
+            long unfolded = memory.payloadBytesAfter(fold.archive.readableThrough());
+            below = Position.max(
+                    below, positionAfter(fold.spans().beyondBytes(Math.max(0, wanted.keepBytes() - unfolded))));
+        }
+        return below;
+    }
+
+    private static Position positionAfter(TrimIndex.@Nullable Span span) {
+        return span == null ? Position.ZERO : span.last().next();
+    }
+
+    /**
+     * Takes the start and size of the live log from memory, at the first fold of a new young stream. Nothing was trimmed yet, and most such
+     * streams have only this fold, so Redis is spared three commands for each. Does nothing for any other fold.
+     */
+    static void learnFromMemory(StreamFold fold) {
+        if (!fold.stream.isNewAndYoung() || !fold.archive.verifiedThrough().equals(Position.ZERO)) {
+            return;
+        }
+        StreamSnapshot memory = fold.stream.snapshot();
+        Position first = memory.floor().equals(Position.ZERO) ? memory.positionOf(1) : null;
+        if (first != null) {
+            long last = memory.lastOrdinal();
+            fold.liveLogIs(
+                    first, 0, new FoldStatus.LiveLog(first, last, memory.payloadBytesAfter(Position.ZERO), last));
+        }
+    }
+
+    // ---- queries to Redis ----
+
+    /**
+     * Finds out where the live log begins and how large it is.
+     *
+     * @param after position up to which no entry is left
+     */
+    Future<Void> inspectLiveLog(StreamFold fold, Position after) {
+        return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, Position.MAX, 1))
+                .compose(firsts -> reader.state(fold.stream.id(), fold.stream.stripes())
+                        .map(state -> {
+                            long floor = 0;
+                            Position first = Position.MAX;
+                            Position oldest = Position.MAX;
+                            for (int s = 0; s < firsts.size(); s++) {
+                                List<Event> events = firsts.get(s).events();
+                                boolean none = events.isEmpty();
+                                // Count by ordinals, because Redis's own count includes entries that aren't
+                                // acknowledged yet.
+                                floor += none
+                                        ? fold.accounted().get(s).count()
+                                        : events.get(0).ordinal() - 1;
+                                first = none
+                                        ? first
+                                        : Position.min(first, events.get(0).entry());
+                                oldest = none
+                                        ? oldest
+                                        : Position.min(oldest, events.get(0).id());
+                            }
+                            long lastOrdinal = fold.stream.snapshot().lastOrdinal();
+                            fold.liveLogIs(
+                                    first.equals(Position.MAX) ? Position.ZERO : first,
+                                    floor,
+                                    new FoldStatus.LiveLog(
+                                            oldest.equals(Position.MAX) ? Position.ZERO : oldest,
+                                            Math.max(0, lastOrdinal - floor),
+                                            state.bytes(),
+                                            lastOrdinal));
+                            return null;
+                        }));
+    }
+
+    private static Future<List<LiveLogPage>> pages(StreamFold fold, IntFunction<Future<LiveLogPage>> ask) {
+        List<Future<LiveLogPage>> pages = new ArrayList<>();
+        for (int s = 0; s < fold.stream.stripes(); s++) {
+            pages.add(ask.apply(s));
+        }
+        return Future.join(pages).map(all -> pages.stream().map(Future::result).toList());
+    }
+
+    // ---- events from before the start ----
+
+    /**
+     * Adds events to the trim index that were folded before the start and are still in the live log. Returns true if
+     * there may be more to add after a trim.
+     */
+    Future<Boolean> learn(StreamFold fold, TrimBounds.Bounds wanted) {
+        if (wanted.keepBytes() == Long.MAX_VALUE || fold.knowsBytes()) {
+            return learnOldest(fold, wanted);
+        }
+        fold.spans().forgetThrough(fold.startOrdinal());
+        return learnBytes(fold, fold.startWatermark().next(), fold.startOrdinal(), wanted.keepBytes())
+                .compose(learnt -> learnOldest(fold, wanted));
+    }
+
+    /** Indexes the live log backwards from the W of the start, until the events exceed the limit in bytes. */
+    private Future<Void> learnBytes(StreamFold fold, Position before, long lastOrdinal, long left) {
+        return pages(fold, stripe -> reader.rangeReverse(fold.stream.stripe(stripe), before, Position.ZERO, PAGE))
+                .compose(pages -> {
+                    Position lowest = Position.ZERO;
+                    for (LiveLogPage page : pages) {
+                        lowest = page.full() ? Position.max(lowest, page.last()) : lowest;
+                    }
+                    Span seen = Span.of(pages, lowest, before);
+                    if (seen.count > 0) {
+                        fold.spans().addOldest(before.previous(), lastOrdinal, seen.bytes);
+                    }
+                    long below = lastOrdinal - seen.count;
+                    if (!lowest.equals(Position.ZERO) && seen.bytes <= left) {
+                        return learnBytes(fold, lowest, below, left - seen.bytes);
+                    }
+                    if (!lowest.equals(Position.ZERO)) {
+                        // Entries below are beyond the limit, however many there are.
+                        fold.spans().addOldest(lowest.previous(), below, 0);
+                    }
+                    fold.learnedBytes();
+                    return Future.succeededFuture();
+                });
+    }
+
+    /**
+     * Indexes the oldest page of folded events in the live log, unless a span already ends near them. Returns true if
+     * events were added. "Near" allows some slack: the spans of a long live log are wider than a page, so otherwise
+     * every event would be read again before its trim.
+     */
+    private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
+        long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
+        long oldest = fold.spans().oldestOrdinal();
+        // A short live log is trimmed exactly, even if the first event to keep has left memory.
+        boolean isSought = fold.stream.stripes() == 1
+                && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
+                && gone > 0
+                && fold.stream.snapshot().positionOf(gone + 1) == null;
+        boolean unknown = oldest == 0
+                || (isSought && oldest > gone)
+                || oldest > fold.liveFloorOrdinal() + Math.max(PAGE, wanted.slackEvents());
+        if (!unknown || gone <= fold.liveFloorOrdinal() || fold.liveFloorOrdinal() >= fold.archivedOrdinal()) {
+            return Future.succeededFuture(false);
+        }
+        Position watermark = fold.archive.readableThrough();
+        // The last trim may have left a pack that begins with older events. Those count as trimmed.
+        Position after = fold.firstLive().previous();
+        return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, watermark, PAGE))
+                .map(pages -> {
+                    Position highest = watermark;
+                    for (LiveLogPage page : pages) {
+                        highest = page.full() ? Position.min(highest, page.last()) : highest;
+                    }
+                    for (Event event : pages.get(0).events()) {
+                        if (isSought && event.ordinal() == gone) {
+                            highest = event.entry();
+                        }
+                    }
+                    Span seen = Span.of(pages, Position.ZERO, highest.next());
+                    if (seen.count > 0) {
+                        fold.spans().addOldest(highest, fold.liveFloorOrdinal() + seen.count, seen.bytes);
+                    }
+                    return seen.count > 0;
+                });
+    }
+
+    /** Number and payload bytes of the entries of all stripes in a range. */
+    private record Span(long count, long bytes) {
+        /**
+         * @param from inclusive
+         * @param before exclusive
+         */
+        static Span of(List<LiveLogPage> pages, Position from, Position before) {
+            long count = 0;
+            long bytes = 0;
+            for (LiveLogPage page : pages) {
+                for (Event event : page.events()) {
+                    if (event.entry().compareTo(from) >= 0 && event.entry().isBefore(before)) {
+                        count++;
+                        bytes += event.payload().length;
+                    }
+                }
+            }
+            return new Span(count, bytes);
+        }
+    }
+}

@@ -1,0 +1,177 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.settings.Units;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.Tally;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the warnings that explain why waiting events hold up a group, and which setting helps. */
+final class BlockageWarnings {
+    /**
+     * Number of events without a key that indicates a mistyped path. A group that has passed fewer events in all warns
+     * sooner.
+     */
+    private static final int KEYLESS_MIN = 10;
+
+    private BlockageWarnings() {}
+
+    static String join(String... texts) {
+        return Stream.of(texts).filter(text -> !text.isEmpty()).collect(Collectors.joining("; "));
+    }
+
+    /** False if no warning can apply. Cheap. */
+    static boolean isPossible(Group group) {
+        return !group.scheduled.isEmpty()
+                || group.settings.delayMs() > 0
+                || isMostlyDelayed(group)
+                || isFullOfWaiting(group);
+    }
+
+    /**
+     * Describes the limit that holds events back; empty if there is none.
+     *
+     * @param hasMore true if the stream has events above the group's position
+     * @param keys the texts of keys by event id, which may include the key of the {@link #blockingQueue}
+     */
+    static String of(JournaledGroups ledger, Group group, boolean hasMore, Map<Position, String> keys) {
+        KeyQueues.Backlog queue = blockingQueue(group);
+        String full = fullness(ledger, group);
+        if (queue == null) {
+            return full.isEmpty() && hasMore ? delays(ledger, group) : full;
+        }
+        String key = keys.get(queue.first());
+        TrackedEvent first = Objects.requireNonNull(group.pending.get(queue.first()));
+        String longest = "the longest queue has " + queue.events() + " events, and begins with "
+                + ledger.source.id().generation().idText(first.id)
+                + (key == null ? "" : " of the key '" + Problem.quote(key) + "'")
+                + (first.isScheduled() ? ", which is " + dueIn(ledger, group, first) : "");
+        return full.isEmpty() ? longQueue(group, longest) : join(full, longest);
+    }
+
+    /** Describes why the group has no room for more pending or dead events; empty if it has room. */
+    static String fullness(JournaledGroups ledger, Group group) {
+        if (group.roomToTrack() > 0) {
+            return "";
+        }
+        return "takes give nothing new, because "
+                + (group.trackedCount() >= GroupLimits.TRACKED_MAX
+                        ? "the group has " + GroupLimits.TRACKED_MAX
+                        : "all groups of the server have nearly " + GroupLimits.PROCESS_TRACKED_MAX)
+                + " pending and dead events; "
+                + (group.scheduled.isEmpty()
+                        ? "acknowledge some, or retry the dead ones"
+                        : scheduled(ledger, group) + "; acknowledge some, or use delay or several streams");
+    }
+
+    /** Warns that all events lack the path of {@code order_key} or {@code due_at}; empty if that isn't so. */
+    static String wrongPath(Group group) {
+        Tally tally = group.tally;
+        long all = tally.passed() - tally.filtered() - tally.missed();
+        if (group.hasSeenKey || group.keyless < Math.max(1, Math.min(KEYLESS_MIN, all))) {
+            return "";
+        }
+        String lack = group.keys == null
+                ? "no time at the path of due_at, " + group.settings.dueAt() + ", so nothing is scheduled"
+                : "no key at the path of order_key, " + group.settings.orderKey() + ", so events go one at a time";
+        return "the last " + (group.keyless == 1 ? "event has " : group.keyless + " events have ")
+                + Problem.visible(lack) + "; if the path is wrong, create another group";
+    }
+
+    /** Warns of a dead letter that no handler has seen, because its due time is invalid; empty if there is none. */
+    static String wrongTime(JournaledGroups ledger, Group group) {
+        return group.settings.dueAt() == null
+                ? ""
+                : group.dead.values().stream()
+                        .filter(kept -> kept.dueMs < 0 && kept.mark.deliveries() == 0)
+                        .findFirst()
+                        .map(kept -> "a job is a dead letter, as " + DueTime.fault(kept.dueMs) + "; the first is "
+                                + ledger.source.id().generation().idText(kept.id))
+                        .orElse("");
+    }
+
+    /** Warns that events of an ordered group wait for a postponed one; empty if none do. */
+    static String postponedTurn(JournaledGroups ledger, Group group, boolean hasMore) {
+        TrackedEvent awaited = group.awaited();
+        return awaited == null || (!hasMore && group.pending.higherKey(awaited.id) == null)
+                ? ""
+                : "later events wait for a postponed one, because the group is ordered; "
+                        + ledger.source.id().generation().idText(awaited.id) + " is " + dueIn(ledger, group, awaited)
+                        + "; with order_key, only its key would wait";
+    }
+
+    /** Returns the longest queue of a key, if waiting events fill a limit; otherwise null. */
+    static KeyQueues.@Nullable Backlog blockingQueue(Group group) {
+        KeyQueues.Backlog longest = group.keys != null && isFullOfWaiting(group) ? group.keys.longest() : null;
+        return longest == null || longest.events() < 2 ? null : longest;
+    }
+
+    private static boolean isFullOfWaiting(Group group) {
+        // A retried dead letter can wait for its key too.
+        int queued = group.pending.size()
+                - group.held.size()
+                - group.delayed.size()
+                - group.due.size()
+                - group.scheduled.size();
+        return group.keys != null
+                && group.keys.waiting() + queued > 0
+                && (group.roomToTrack() == 0 || (group.roomToPass() == 0 && group.roomForKeys() > 0));
+    }
+
+    private static boolean isMostlyDelayed(Group group) {
+        return 2 * group.delayed.size() >= group.settings.pendingMax();
+    }
+
+    private static String longQueue(Group group, String longest) {
+        String limit = "max_waiting";
+        String advice = "raise max_waiting";
+        if (group.settings.waitingMax() == 0) {
+            limit = "max_pending";
+            advice = "raise max_pending, or set max_waiting";
+        } else if (group.isServerCrowded()) {
+            limit = "three quarters of the server's room for " + GroupLimits.PROCESS_TRACKED_MAX
+                    + " pending and dead events, above which max_waiting doesn't count";
+            advice = "raise max_pending";
+        }
+        return "no new keys are delivered, because waiting events fill " + limit + "; " + longest + "; " + advice
+                + "; if that event is stuck, acknowledge it, or end its wait with groups retry --delayed";
+    }
+
+    private static String delays(JournaledGroups ledger, Group group) {
+        if (!group.scheduled.isEmpty() && group.roomToSchedule() == 0) {
+            return "no new events are delivered, because the server has used three quarters of its room for "
+                    + GroupLimits.PROCESS_TRACKED_MAX
+                    + " pending and dead events, so scheduled ones count for max_pending; " + scheduled(ledger, group)
+                    + "; raise max_pending, or use delay";
+        }
+
+        boolean isFull = group.keys == null ? group.roomToWake() == 0 : group.roomToPass() == 0;
+        if (!isFull || !isMostlyDelayed(group)) {
+            return "";
+        }
+        return "no new events are delivered, because max_pending is full; " + group.delayed.size()
+                + " are delayed, and the next is " + dueIn(ledger, group, group.delayed.first())
+                + "; raise max_pending, or schedule jobs with postpone, due_at or delay";
+    }
+
+    private static String scheduled(JournaledGroups ledger, Group group) {
+        return group.scheduled.size() + " are scheduled, and the next is "
+                + dueIn(ledger, group, group.scheduled.first());
+    }
+
+    /** Describes the time until an event is due, rounded up to a unit that is easy to read. */
+    private static String dueIn(JournaledGroups ledger, Group group, TrackedEvent kept) {
+        long ms = Math.max(1, group.dueAtMs(kept) - ledger.ports.nowMs());
+        long unitMs = LongStream.of(86_400_000, 3_600_000, 60_000)
+                .filter(unit -> ms >= 5 * unit)
+                .findFirst()
+                .orElse(1_000);
+        return "due in " + Units.formatDuration((ms + unitMs - 1) / unitMs * unitMs);
+    }
+}

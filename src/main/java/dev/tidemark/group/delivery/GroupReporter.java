@@ -1,0 +1,276 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.GroupInfo;
+import dev.tidemark.group.GroupStream;
+import dev.tidemark.group.PendingPage;
+import dev.tidemark.group.PendingQuery;
+import dev.tidemark.group.Release;
+import dev.tidemark.group.State;
+import dev.tidemark.group.journal.DeliveryState;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.read.Reads;
+import io.vertx.core.Future;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports the state of one group: its status, its pending events, and its warnings for the health check. One event
+ * loop.
+ */
+final class GroupReporter {
+
+    /** Shortest time between two checks of {@link #watch}. */
+    private static final long WATCH_MS = 1_000;
+
+    /** Longest wait for a key in metrics and overviews. */
+    private static final long QUIET_KEY_MS = 250;
+
+    private final JournaledGroups ledger;
+    private final Group group;
+    private final Ages ages;
+    private long nextWatchMs = Long.MIN_VALUE;
+    private boolean warns;
+
+    GroupReporter(JournaledGroups ledger, Group group) {
+        this.ledger = ledger;
+        this.group = group;
+        ages = new Ages(ledger, group);
+    }
+
+    /**
+     * Builds the group's status.
+     *
+     * @param looked the position up to which there is nothing to deliver
+     */
+    Future<GroupInfo> info(Position looked, boolean withConsumers) {
+        return ahead(looked, false)
+                .compose(ahead -> info(ahead, withConsumers, false))
+                .compose(ledger::afterStored);
+    }
+
+    /**
+     * The first event after a group's position.
+     *
+     * @param next null if the stream can't be read
+     * @param idleOrdinal see {@link Reads.Glance#lastOrdinal}
+     */
+    record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
+
+    /** Reads the first event after a position. Never fails. */
+    Future<Ahead> ahead(Position looked, boolean quiet) {
+        GroupStream source = ledger.source;
+        return (quiet ? source.readWithoutWaking(looked) : source.above(looked).map(scan -> new Reads.Glance(scan, -1)))
+                .compose(glance -> Pages.first(source, Future.succeededFuture(glance.scan()))
+                        .map(next -> new Ahead(next, glance.lastOrdinal())))
+                .otherwise(new Ahead(null, -1));
+    }
+
+    /** The next event that a take could get; null if there is none. */
+    private @Nullable Position nextId(Ahead ahead) {
+        return ahead.next == null || Objects.equals(ahead.next.id(), ledger.source.finish()) ? null : ahead.next.id();
+    }
+
+    /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
+    void watch(Position looked) {
+        if ((warns || BlockageWarnings.isPossible(group)) && ledger.ports.nowMs() >= nextWatchMs) {
+            nextWatchMs = Long.MAX_VALUE;
+            ahead(looked, true).onSuccess(ahead -> {
+                nextWatchMs = ledger.ports.nowMs() + WATCH_MS;
+                updateHealth(nextId(ahead));
+            });
+        }
+    }
+
+    /**
+     * Sets or clears the warning about waiting events. It quotes no key, because it goes to health and log. {@link
+     * Takes} warns of a full group.
+     */
+    private void updateHealth(@Nullable Position next) {
+        if (ledger.has(group)) {
+            warn(BlockageWarnings.join(
+                    next == null || group.roomToTrack() == 0 || group.settings.paused()
+                            ? ""
+                            : BlockageWarnings.of(ledger, group, true, Map.of()),
+                    EarlyRemoval.of(ledger, group, next)));
+        }
+    }
+
+    /** @param text empty to end the warning */
+    void warn(String text) {
+        if (!text.isEmpty()) {
+            ledger.ports.warnings().renew(subject(), text);
+        } else if (warns) {
+            ledger.ports.warnings().clear(subject());
+        }
+        warns = !text.isEmpty();
+    }
+
+    private String subject() {
+        return "the waiting jobs of " + ledger.id(group);
+    }
+
+    /** Reads the due times and keys that the status needs, and then builds the status. */
+    Future<GroupInfo> info(Ahead ahead, boolean withConsumers, boolean quiet) {
+        Position next = nextId(ahead);
+        KeyQueues.Backlog queue = BlockageWarnings.blockingQueue(group);
+        updateHealth(next);
+        return (next == null ? Future.succeededFuture(0L) : ages.firstDueMs(next))
+                .compose(dueMs -> KeyTexts.of(
+                                ledger,
+                                group,
+                                queue == null ? List.of() : List.of(queue.first()),
+                                quiet ? QUIET_KEY_MS : KeyTexts.WAIT_MS)
+                        .map(keys -> describe(ahead, withConsumers, dueMs, keys)));
+    }
+
+    private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
+        Pages.First next = ahead.next;
+        long lastOrdinal = Math.max(ahead.idleOrdinal, ledger.source.lastOrdinal());
+        Position finish = ledger.source.finish();
+        Position id = nextId(ahead);
+        Long behind = null;
+        Long behindMs = null;
+        if (next != null && lastOrdinal >= 0) {
+            behind = id == null ? 0 : Math.max(1, lastOrdinal - next.ordinal() + (finish == null ? 1 : 0));
+        }
+        if (next != null && (id == null || id.hasTime())) {
+            behindMs = id == null ? 0 : ages.behindMs(id, firstDueMs);
+        }
+        return new GroupInfo(
+                ledger.id(group),
+                ledger.source.id().generation(),
+                group.settings,
+                group.position,
+                group.pending.size(),
+                group.dead.size(),
+                group.pending.isEmpty() ? Position.ZERO : group.pending.firstKey(),
+                group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey(),
+                group.tally,
+                behind,
+                behindMs,
+                behind == null ? null : lastOrdinal - behind,
+                group.consumers.size() - (group.consumers.containsKey(Release.NOBODY) ? 1 : 0),
+                withConsumers ? consumers() : List.of(),
+                trouble(ahead, keys),
+                ages.oldestPendingMs(),
+                waiting(withConsumers),
+                scheduled(withConsumers));
+    }
+
+    private GroupInfo.@Nullable Scheduled scheduled(boolean withOthers) {
+        if (group.settings.dueAt() == null && group.scheduled.isEmpty()) {
+            return null;
+        }
+        NavigableMap<Position, TrackedEvent> pending = withOthers ? group.pending : new TreeMap<>();
+        return new GroupInfo.Scheduled(
+                group.scheduled.size(),
+                group.scheduled.isEmpty()
+                        ? null
+                        : Math.max(
+                                0,
+                                group.scheduled.first().dueMs
+                                        - ledger.ports.clock().wallMs()),
+                firstDelivered(pending),
+                firstDelivered(pending.descendingMap()));
+    }
+
+    private GroupInfo.@Nullable Waiting waiting(boolean withOthers) {
+        KeyQueues keys = group.keys;
+        if (keys == null) {
+            return null;
+        }
+        NavigableMap<Position, TrackedEvent> pending = withOthers ? group.pending : new TreeMap<>();
+        long above = group.pending.tailMap(group.position, false).values().stream()
+                .filter(kept -> kept.mark.state() == State.WAITING)
+                .count();
+        return new GroupInfo.Waiting(
+                keys.waiting(),
+                keys.waiting() - above,
+                firstDelivered(pending),
+                firstDelivered(pending.descendingMap()));
+    }
+
+    private static Position firstDelivered(Map<Position, TrackedEvent> events) {
+        return events.values().stream()
+                .filter(kept -> !kept.isWaiting())
+                .map(kept -> kept.id)
+                .findFirst()
+                .orElse(Position.ZERO);
+    }
+
+    private String trouble(Ahead ahead, Map<Position, String> keys) {
+        Pages.First next = ahead.next;
+        Position id = nextId(ahead);
+        if (group.settings.paused()) {
+            return BlockageWarnings.join(
+                    "the group is paused; set paused=false to go on", EarlyRemoval.of(ledger, group, id));
+        }
+        if (next == null) {
+            return "the stream can't be read now";
+        }
+        boolean atGap = group.reset
+                || group.stoppingLoss() != null
+                || next.gapsMet().stream().anyMatch(gap -> !group.knownGaps.contains(KnownGap.of(gap)));
+        return atGap && group.settings.stopsAtGap()
+                ? "events are missing, and on_gap is stop; move the group to go on"
+                : BlockageWarnings.join(
+                        BlockageWarnings.wrongPath(group),
+                        BlockageWarnings.of(ledger, group, id != null, keys),
+                        BlockageWarnings.postponedTurn(ledger, group, id != null),
+                        BlockageWarnings.wrongTime(ledger, group),
+                        group.suspiciousTimes.warning(ledger, group),
+                        EarlyRemoval.of(ledger, group, id));
+    }
+
+    private List<GroupInfo.Consumer> consumers() {
+        long nowMs = ledger.ports.nowMs();
+        return group.consumers.entrySet().stream()
+                .filter(known -> !known.getKey().equals(Release.NOBODY))
+                .map(known -> new GroupInfo.Consumer(
+                        known.getKey(), known.getValue().pending, nowMs - known.getValue().seenMs))
+                .sorted(Comparator.comparing(GroupInfo.Consumer::name))
+                .toList();
+    }
+
+    PendingPage pending(PendingQuery query) {
+        long wallMs = ledger.ports.clock().wallMs();
+        List<PendingPage.Event> events = (query.dead() ? group.dead : group.pending)
+                .tailMap(query.from(), true).values().stream()
+                        .takeWhile(kept -> !kept.id.isAfter(query.through()))
+                        .filter(kept ->
+                                query.consumer() == null || kept.mark.consumer().equals(query.consumer()))
+                        .filter(kept -> query.withWaiting() || !kept.isWaiting())
+                        .filter(kept -> kept.mark.isIdle(query.idleMsMin(), wallMs))
+                        .limit(query.limit() + 1L)
+                        .map(kept -> event(kept, wallMs))
+                        .toList();
+        return new PendingPage(
+                ledger.source.id().generation(),
+                events.subList(0, Math.min(events.size(), query.limit())),
+                events.size() > query.limit());
+    }
+
+    private PendingPage.Event event(TrackedEvent kept, long wallMs) {
+        DeliveryState mark = kept.mark;
+        long dueAtMs = group.dueAtMs(kept);
+        return new PendingPage.Event(
+                kept.id,
+                mark.state(),
+                mark.consumer(),
+                mark.deliveries(),
+                mark.givenMs(),
+                kept.isWaiting() || (kept.dueMs != 0 && mark.givenMs() == 0) ? 0 : Math.max(0, wallMs - mark.givenMs()),
+                dueAtMs == Long.MAX_VALUE
+                        ? -1
+                        : Math.max(0, kept.isScheduled() ? kept.dueMs - wallMs : dueAtMs - ledger.ports.nowMs()),
+                mark.reason(),
+                mark.failure(),
+                null);
+    }
+}

@@ -1,0 +1,524 @@
+package dev.tidemark.group.delivery;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.group.GroupLimits;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Release;
+import dev.tidemark.group.Settle;
+import dev.tidemark.group.State;
+import dev.tidemark.group.Warnings;
+import dev.tidemark.group.journal.Change;
+import dev.tidemark.group.journal.DeliveryState;
+import dev.tidemark.group.journal.KnownGap;
+import dev.tidemark.runtime.ClientMemory;
+import dev.tidemark.runtime.MemoryUse;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the pending events and the consumers of one group: acknowledgements, releases, retries, time-outs and the
+ * like. {@link Takes} and {@link Claims} choose the events to deliver. One event loop.
+ */
+final class PendingActions {
+
+    private static final long DELAY_MS_FIRST = 1_000;
+    private static final long DELAY_MS_LAST = 300_000;
+    private static final String USED_UP = "max_deliveries";
+
+    /**
+     * Number of consumers that a group may have even if other groups have used up the process's quota, as long as that
+     * isn't exceeded by half.
+     */
+    private static final int CONSUMERS_ASSURED = 16;
+
+    private final JournaledGroups ledger;
+    private final Group group;
+
+    PendingActions(JournaledGroups ledger, Group group) {
+        this.ledger = ledger;
+        this.group = group;
+    }
+
+    void change(Change change) {
+        ledger.change(group.name, change);
+    }
+
+    void mark(TrackedEvent kept, DeliveryState mark) {
+        change(group.hold(kept, mark));
+    }
+
+    /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
+    void force(Position id, DeliveryState mark) {
+        change(new Change.SetState(mark, List.of(id), List.of()));
+        count(1, 0, 0, 0);
+    }
+
+    /**
+     * Refuses an option of the Redis port that would bypass a group's order or due times.
+     *
+     * @throws Problem conflict if the group has {@code order_key}, {@code delay} or {@code due_at}
+     */
+    void refuseWithKeys(String option) {
+        if (group.keys != null) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    option + " would break the order of " + ledger.id(group) + ", which has order_key; leave it out");
+        }
+        if (group.settings.delayMs() > 0 || group.settings.dueAt() != null) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    option + " isn't allowed in " + ledger.id(group) + ", whose events are due later; leave it out");
+        }
+    }
+
+    /**
+     * Advances the group's position, and counts what it has passed.
+     *
+     * @param hold the change that makes the passed events pending
+     * @param acknowledges true if the events count as acknowledged instead
+     */
+    void pass(ReadAhead.Passed passed, Change.SetState hold, boolean acknowledges) {
+        Position position = passed.position;
+        if (position == null) {
+            return;
+        }
+        // After a move back, some of the events may be pending already. Their state is reset, and they are counted only
+        // once.
+        int before = group.trackedCount();
+        if (!hold.ids().isEmpty() && !acknowledges) {
+            change(hold);
+        }
+        change(new Change.SetPosition(group.position, position, passed.ordinal, false));
+        List<KnownGap> within = KnownGap.above(position, passed.gaps);
+        if (!within.isEmpty()) {
+            change(new Change.SetKnownGaps(
+                    Stream.concat(group.knownGaps.stream(), within.stream()).toList()));
+        }
+        int acknowledged = acknowledges ? hold.ids().size() : 0;
+        count(
+                group.trackedCount() - before + acknowledged + passed.filtered + passed.missed,
+                acknowledged,
+                passed.filtered,
+                passed.missed);
+        if (!passed.gaps.isEmpty()) {
+            warnOfLoss();
+        }
+    }
+
+    void count(long passed, long acknowledged, long filtered, long missed) {
+        if (passed + acknowledged + filtered + missed > 0) {
+            change(new Change.Count(group.tally.plus(passed, acknowledged, filtered, missed)));
+        }
+    }
+
+    /**
+     * Makes room for a new consumer, by forgetting idle ones if memory is short.
+     *
+     * @throws Problem overloaded if there is no room
+     */
+    void admit(String consumer) {
+        if (group.consumers.containsKey(consumer)) {
+            return;
+        }
+        ClientMemory memory = ledger.ports.memory();
+        long quota = memory.quota(MemoryUse.CONSUMERS);
+        long needed = GroupLimits.consumerBytes(consumer);
+        long surplus = memory.bytes(MemoryUse.CONSUMERS)
+                + needed
+                - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
+        long bytesMax = group.consumerBytes - Math.min(surplus, needed);
+        while (group.consumerBytes > bytesMax) {
+            if (!forgetIdlest()) {
+                throw memory.refusal(MemoryUse.CONSUMERS);
+            }
+        }
+    }
+
+    /** Forgets the longest-idle consumer that has no pending events. Returns false if there is none. */
+    @CanIgnoreReturnValue
+    private boolean forgetIdlest() {
+        Optional<String> idlest = group.consumers.entrySet().stream()
+                .filter(known -> known.getValue().pending == 0)
+                .min(Comparator.comparingLong(known -> known.getValue().seenMs))
+                .map(Map.Entry::getKey);
+        idlest.ifPresent(name -> change(new Change.Leave(name)));
+        return idlest.isPresent();
+    }
+
+    /** Records a call of a consumer, and adds the consumer if it is new. */
+    ConsumerState touchConsumer(String consumer) {
+        if (!group.consumers.containsKey(consumer)) {
+            if (group.consumers.size() >= GroupLimits.CONSUMERS_MAX) {
+                forgetIdlest();
+            }
+            change(new Change.Join(consumer));
+        }
+        ConsumerState holder = Objects.requireNonNull(group.consumers.get(consumer));
+        holder.seenMs = ledger.ports.nowMs();
+        return holder;
+    }
+
+    /** Removes a consumer, and forgets its pending events. Returns their number. */
+    long remove(String consumer) {
+        if (!group.consumers.containsKey(consumer)) {
+            return 0;
+        }
+        List<Position> own = pendingOf(consumer).stream().map(kept -> kept.id).toList();
+        forget(own);
+        count(0, own.size(), 0, 0);
+        change(new Change.Leave(consumer));
+        return own.size();
+    }
+
+    private List<TrackedEvent> pendingOf(String consumer) {
+        return group.pending.values().stream()
+                .filter(kept -> !kept.isWaiting() && kept.mark.consumer().equals(consumer))
+                .toList();
+    }
+
+    /** Forgets a consumer that holds nothing. Its events stay pending. */
+    private void dismiss(String consumer) {
+        ConsumerState holder = group.consumers.get(consumer);
+        if (holder == null) {
+            return;
+        }
+        if (holder.pending > 0) {
+            pendingOf(consumer).forEach(kept -> mark(kept, kept.mark.ofNobody()));
+        }
+        change(new Change.Leave(consumer));
+    }
+
+    private void forget(List<Position> ids) {
+        for (int from = 0; from < ids.size(); from += GroupLimits.EVENTS_MAX) {
+            change(new Change.Forget(ids.subList(from, Math.min(ids.size(), from + GroupLimits.EVENTS_MAX))));
+        }
+    }
+
+    /** Counts the pending events among {@code gone} as missed, and forgets them. Returns their ids. */
+    List<Position> countMissed(Collection<Position> gone) {
+        List<Position> missed = gone.stream().filter(group.pending::containsKey).toList();
+        forget(missed);
+        count(0, 0, 0, missed.size());
+        if (!missed.isEmpty()) {
+            warnOfLoss();
+        }
+        return missed;
+    }
+
+    /** Stops the group at the first of these events that is pending, if the group has {@code on_gap: stop}. */
+    void stopAt(NavigableMap<Position, Gap.Reason> gone) {
+        gone.entrySet().stream()
+                .filter(event -> group.pending.containsKey(event.getKey()))
+                .findFirst()
+                .ifPresent(event -> group.gone = gapOf(event.getKey(), event.getValue()));
+    }
+
+    Gap gapOf(Position id, Gap.Reason reason) {
+        return new Gap(ledger.source.id().generation().lastBelow(id), id, reason, 1);
+    }
+
+    /** Builds the error for a group that is stopped by the loss of a pending event. */
+    Problem stoppedByPending(Gap gone) {
+        return stopped(
+                "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
+                gone.reason(),
+                "to go on, move the group to its own position, "
+                        + ledger.source.id().generation().idText(group.position),
+                group.position);
+    }
+
+    /**
+     * Warns that the group has stopped, and returns the error for the client. A move to {@code cursor} ends the stop.
+     */
+    Problem stopped(String cause, Gap.Reason reason, String advice, Position cursor) {
+        String text = cause + " (" + reason.text() + "), and on_gap is stop; " + advice;
+        ledger.ports.warnings().warn(ledger.id(group), text, Warnings.STATE_MS);
+        return new Problem(Problem.Kind.EXPIRED, ledger.id(group) + ": " + text)
+                .with("reason", reason.text())
+                .with("cursor", new Cursor(ledger.source.id().generation(), cursor).toString());
+    }
+
+    void warnOfLoss() {
+        ledger.ports
+                .warnings()
+                .warn(ledger.id(group), "events were gone before the group was done with them", Warnings.LOSS_MS);
+    }
+
+    /** Applies all time-outs that have passed: of delays, of {@code ack_wait}, and of scheduled events. */
+    void expire() {
+        endWaits();
+        makeScheduledDue();
+    }
+
+    /**
+     * Makes scheduled events due, earliest first, as far as {@code max_pending} allows. Events with an invalid due time
+     * become dead.
+     */
+    void makeScheduledDue() {
+        if (group.scheduled.isEmpty()) {
+            return;
+        }
+        int room = group.roomToWake();
+        long wallMs = ledger.ports.clock().wallMs();
+        while (!group.scheduled.isEmpty()) {
+            TrackedEvent first = group.scheduled.first();
+            if (first.dueMs < 0) {
+                mark(first, first.mark.failed(DueTime.fault(first.dueMs)).dead("due_at"));
+            } else if (first.dueMs <= wallMs && room > 0) {
+                mark(first, first.mark.due());
+                group.outdatesFeed |= first.id.isAfter(group.position);
+                // Count the room again at its end, because an event that isn't the first of its key has used none.
+                room = room > 1 ? room - 1 : group.roomToWake();
+            } else {
+                return;
+            }
+        }
+    }
+
+    private void endWaits() {
+        long nowMs = ledger.ports.nowMs();
+        if (group.nextDueMs() > nowMs) {
+            return;
+        }
+        group.endDelays();
+        List<TrackedEvent> over = group.held.stream()
+                .takeWhile(kept -> group.dueAtMs(kept) <= nowMs)
+                .toList();
+        makeDueAgain(over, kept -> 0);
+    }
+
+    /**
+     * Makes held events due after a delay, or dead if their deliveries are used up. In an ordered group, all other held
+     * events get the same delay.
+     */
+    private void makeDueAgain(List<TrackedEvent> events, ToLongFunction<TrackedEvent> delayMs) {
+        long wallMs = ledger.ports.clock().wallMs();
+        long longestMs = -1;
+        for (TrackedEvent kept : events) {
+            if (group.isUsedUp(kept)) {
+                markDead(kept);
+            } else if (group.settings.ordered()) {
+                longestMs = Math.max(longestMs, delayMs.applyAsLong(kept));
+            } else {
+                delay(kept, wallMs, delayMs.applyAsLong(kept));
+            }
+        }
+        if (longestMs >= 0) {
+            for (TrackedEvent kept : List.copyOf(group.held)) {
+                delay(kept, wallMs, longestMs);
+            }
+        }
+    }
+
+    /** Makes a dead letter of an event that has used up its deliveries. */
+    void markDead(TrackedEvent kept) {
+        mark(kept, kept.mark.dead(USED_UP));
+    }
+
+    private void delay(TrackedEvent kept, long wallMs, long delayMs) {
+        mark(kept, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
+    }
+
+    /** Makes the events of a take due, as if they had never been delivered. */
+    void withdraw(String consumer, long ticket) {
+        List<TrackedEvent> given = group.held.stream()
+                .filter(kept -> kept.mark.ticket() == ticket && kept.isHeldBy(consumer))
+                .toList();
+        given.forEach(kept -> mark(kept, kept.mark.untried()));
+    }
+
+    /**
+     * Applies a release, and returns the number of ids that it affected.
+     *
+     * @param forced events of the stream that become pending if they aren't
+     */
+    int release(Release release, Set<Position> forced) {
+        if (release.forces()) {
+            refuseWithKeys("FORCE");
+        }
+        long wallMs = ledger.ports.clock().wallMs();
+        List<Position> released = new ArrayList<>();
+        for (Position id : release.ids()) {
+            TrackedEvent kept = group.pending.get(id);
+            if (kept != null && !kept.isWaiting() && group.mayDeliver(kept)) {
+                DeliveryState before = kept.mark;
+                mark(
+                        kept,
+                        before.heldBy(
+                                Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
+                released.add(id);
+            } else if (forced.contains(id) && !group.tracks(id) && group.roomToTrack() > 0) {
+                force(id, DeliveryState.held(Release.NOBODY, release.deliveriesAfter(0), wallMs, 0));
+                released.add(id);
+            }
+        }
+        // Without max_deliveries, a hopeless event can't become dead. It waits for a claim, because takes would deliver
+        // it for ever.
+        makeDueAgain(
+                released.stream()
+                        .distinct()
+                        .map(id -> Objects.requireNonNull(group.pending.get(id)))
+                        .filter(kept -> release.cause() != Release.Cause.HOPELESS || group.isUsedUp(kept))
+                        .toList(),
+                kept -> 0);
+        return released.size();
+    }
+
+    Groups.Settled settle(Settle settle) {
+        ConsumerState holder = group.consumers.get(settle.consumer());
+        if (holder != null) {
+            holder.seenMs = ledger.ports.nowMs();
+        }
+        List<Position> ids = settle.ids() == null
+                ? Stream.concat(
+                                group.dead.values().stream(),
+                                group.delayed.stream().filter(kept -> settle.endsDelays()))
+                        .map(kept -> kept.id)
+                        .toList()
+                : settle.ids();
+        Set<TrackedEvent> found = new LinkedHashSet<>();
+        List<Position> ignored = new ArrayList<>();
+        for (Position id : ids) {
+            TrackedEvent kept = target(settle, id);
+            if (kept == null || !found.add(kept)) {
+                ignored.add(id);
+            }
+        }
+        String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
+        switch (settle.verb()) {
+            case ACK -> {
+                // Store the ignored ids too. That write fails if this state is outdated, and a newer owner may have
+                // delivered them.
+                forget(ids);
+                count(0, found.size(), 0, 0);
+            }
+            case RELEASE -> {
+                return releaseHeld(settle, found, ignored);
+            }
+            case POSTPONE -> postpone(found, Objects.requireNonNull(settle.delayMs()));
+            case EXTEND -> found.forEach(group::extend);
+            case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
+            case RETRY -> found.forEach(this::retry);
+        }
+        return new Groups.Settled(found.size(), ignored, 0);
+    }
+
+    private void retry(TrackedEvent kept) {
+        if (kept.isScheduled()) {
+            bringForward(kept);
+        } else {
+            mark(kept, kept.mark.state() == State.DEAD ? kept.mark.dueWith(0) : kept.mark.due());
+        }
+    }
+
+    /** Makes a scheduled event's due time now. The event still needs room in {@code max_pending}. */
+    void bringForward(TrackedEvent kept) {
+        change(group.hold(
+                kept, kept.mark, Math.min(kept.dueMs, ledger.ports.clock().wallMs())));
+    }
+
+    private Groups.Settled releaseHeld(Settle settle, Set<TrackedEvent> found, List<Position> ignored) {
+        int deadBefore = group.dead.size();
+        List<TrackedEvent> rest = settle.rest() == Settle.Rest.STAYS
+                ? List.of()
+                : group.held.stream()
+                        .filter(kept -> kept.isHeldBy(settle.consumer()) && !found.contains(kept))
+                        .toList();
+        rest.forEach(kept -> mark(kept, kept.mark.untried()));
+        if (settle.untried()) {
+            makeDueUntried(found);
+        } else {
+            Long delayMs = settle.delayMs();
+            makeDueAgain(
+                    found.stream().map(kept -> failed(kept, settle.reason())).toList(),
+                    kept -> delayMs == null ? growingDelayMs(kept) : delayMs);
+        }
+        if (settle.rest() == Settle.Rest.LEAVES_FOR_GOOD) {
+            dismiss(settle.consumer());
+        }
+        return new Groups.Settled(
+                found.size() + (settle.rest().leaves() ? rest.size() : 0), ignored, group.dead.size() - deadBefore);
+    }
+
+    /** Makes events due without counting their delivery. In an ordered group, later held events become due too. */
+    private void makeDueUntried(Set<TrackedEvent> events) {
+        events.forEach(kept -> mark(kept, kept.mark.untried()));
+        heldAfter(events).forEach(kept -> mark(kept, kept.mark.due()));
+    }
+
+    /**
+     * Schedules events for later. In an ordered group, later held events become due again, and their delivery doesn't
+     * count either.
+     */
+    private void postpone(Set<TrackedEvent> events, long delayMs) {
+        long dueMs = ledger.ports.clock().wallMs() + delayMs;
+        events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
+        events.stream()
+                .map(kept -> kept.id)
+                .filter(id -> !id.isAfter(group.erasureCheckedThrough))
+                .forEach(group.mayBeErased::add);
+        group.outdatesFeed |= events.stream().anyMatch(kept -> kept.id.isAfter(group.position));
+        heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
+    }
+
+    /**
+     * Returns the held events after the first of these, which an ordered group must deliver again; none in other
+     * groups.
+     */
+    private List<TrackedEvent> heldAfter(Set<TrackedEvent> events) {
+        if (!group.settings.ordered()) {
+            return List.of();
+        }
+        Position first = events.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min);
+        return group.held.stream().filter(kept -> kept.id.isAfter(first)).toList();
+    }
+
+    /** True if a call would postpone an event now. */
+    boolean postpones(Settle settle) {
+        return settle.verb() == Settle.Verb.POSTPONE
+                && Objects.requireNonNull(settle.ids()).stream().anyMatch(id -> target(settle, id) != null);
+    }
+
+    /** Records the reason of a failure, unless pending events have used up their memory. Returns the updated event. */
+    private TrackedEvent failed(TrackedEvent kept, String why) {
+        if (!why.isEmpty()
+                && !why.equals(kept.mark.failure())
+                && ledger.ports.trackedEvents() < GroupLimits.PROCESS_TRACKED_MAX) {
+            mark(kept, kept.mark.failed(why));
+        }
+        return Objects.requireNonNull(group.pending.get(kept.id));
+    }
+
+    /** Returns the event with that id if the verb applies to it; otherwise null. */
+    private @Nullable TrackedEvent target(Settle settle, Position id) {
+        TrackedEvent kept = group.pending.get(id);
+        return switch (settle.verb()) {
+            case ACK -> kept == null ? group.dead.get(id) : kept;
+            case RETRY ->
+                settle.endsDelays() && kept != null && (kept.mark.state() == State.DELAYED || kept.isScheduled())
+                        ? kept
+                        : group.dead.get(id);
+            case RELEASE, EXTEND, REJECT, POSTPONE -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
+        };
+    }
+
+    private static long growingDelayMs(TrackedEvent kept) {
+        long doublings = Math.max(0, Math.min(kept.mark.deliveries() - 1, 20));
+        return Math.min(DELAY_MS_LAST, DELAY_MS_FIRST << doublings);
+    }
+}

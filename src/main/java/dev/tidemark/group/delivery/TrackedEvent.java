@@ -1,0 +1,42 @@
+package dev.tidemark.group.delivery;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.group.State;
+import dev.tidemark.group.journal.DeliveryState;
+
+/** An event that is pending or dead. Compared by identity. */
+final class TrackedEvent {
+
+    final Position id;
+
+    /** The hash of the event's key, in a group with {@code order_key}. */
+    final long key;
+
+    /** The {@link DueTime}, or the end of the last postponement; 0 if the event was never scheduled. */
+    final long dueMs;
+
+    DeliveryState mark;
+
+    /** Monotonic milliseconds: the start of {@code ack_wait} while the event is held, and the end of its delay while it is delayed. */
+    long atMs;
+
+    TrackedEvent(Position id, long key, long dueMs, DeliveryState mark) {
+        this.dueMs = dueMs;
+        this.key = key;
+        this.id = id;
+        this.mark = mark;
+    }
+
+    /** True if the event waits for its key or its time, and so has no consumer. */
+    boolean isWaiting() {
+        return mark.state() == State.WAITING || mark.state() == State.SCHEDULED;
+    }
+
+    boolean isScheduled() {
+        return mark.state() == State.SCHEDULED;
+    }
+
+    boolean isHeldBy(String consumer) {
+        return mark.state() == State.HELD && mark.consumer().equals(consumer);
+    }
+}

@@ -1,0 +1,30 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.stream.Collected;
+import io.vertx.core.Future;
+
+/**
+ * The calls from streams to a shard's collections. A <i>source</i> is a stream whose events a collection copies. Any
+ * thread; futures complete on the caller's context.
+ */
+public interface CollectionHooks {
+    /** Reports that a stream may have new events. Called before the stream's writer gets its response. */
+    void advanced(KeeperStream stream);
+
+    boolean isSource(KeeperStream stream);
+
+    /**
+     * How long a source's expiry must wait before it checks again; 0 if all events are copied. Called while no append
+     * is in progress.
+     */
+    Future<Long> delayOfExpiryMs(KeeperStream source);
+
+    /**
+     * Completes when the collections have a copy of each of the source's events, or a notice in its place. Called while
+     * no append is in progress.
+     */
+    Future<Void> beforeDeletion(KeeperStream source);
+
+    /** See {@link dev.tidemark.stream.Streams#collected}. */
+    Future<Collected> collected(KeeperStream collection, long waitMs);
+}

@@ -1,0 +1,92 @@
+package dev.tidemark.keeper;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.stream.ArchiveCut;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * One member's knowledge of the other members of its spread stream: how far their events and their ids have advanced.
+ * Any thread.
+ *
+ * <p>After a kill, a member's ids begin some seconds ahead of the clock. The other members follow, or their newer
+ * events would sort below its older ones. If ids then stood still until the clock arrives, they wouldn't show which of
+ * two members had an event first. So the time of ids advances slowly. All members compute it from their clocks and one
+ * shared number: the time at which the clock catches up.
+ *
+ * <p>No member uses such ids before all members know that number, with two exceptions. A new owner that gets no
+ * response within half a second follows its own clock until the others respond. And if Redis has lost a member's newest
+ * events, the others' ids move to the end of the gap, and show no order until all members know of it.
+ */
+public final class MemberProgress {
+    /** While ids are ahead of the clock, their time advances by one millisecond in this many. */
+    public static final long SLOWNESS = 16;
+
+    private final AtomicReference<Position> reached = new AtomicReference<>(Position.ZERO);
+    private final AtomicReference<Position> sealed = new AtomicReference<>(Position.ZERO);
+    private final AtomicLong caughtUpMs = new AtomicLong();
+
+    /** Time of the member's first id in this process; known once the member is open. */
+    private volatile long firstIdMs;
+
+    private volatile ArchiveCut cut = ArchiveCut.NONE;
+
+    /** Sets how far this member's archive may be pruned, as the head has decided. */
+    public void pruneTo(ArchiveCut next) {
+        cut = next;
+    }
+
+    /** The head's last decision on how far to prune; none if the stream's size limit has changed since. */
+    ArchiveCut cutFor(long limitBytes) {
+        ArchiveCut last = cut;
+        return last.limitBytes() == limitBytes ? last : ArchiveCut.NONE;
+    }
+
+    /** The newest event of the whole stream that this member knows of. Its frontier advances to that position. */
+    public Position reached() {
+        return Objects.requireNonNull(reached.get());
+    }
+
+    void reach(Position newest) {
+        Position unused = reached.accumulateAndGet(newest, Position::max);
+    }
+
+    /** A position that the frontiers of all members have passed. */
+    public Position sealed() {
+        return Objects.requireNonNull(sealed.get());
+    }
+
+    public void sealed(Position passed) {
+        Position unused = sealed.accumulateAndGet(passed, Position::max);
+    }
+
+    /** The time at which the clock catches up with the stream's ids; in the past if they aren't ahead. */
+    public long caughtUpMs() {
+        return caughtUpMs.get();
+    }
+
+    /** Adopts a {@link #caughtUpMs} that all members know, if it is later than the current one. */
+    public void follow(long theirCaughtUpMs) {
+        caughtUpMs.accumulateAndGet(theirCaughtUpMs, Math::max);
+    }
+
+    /** The {@link #caughtUpMs} with which the time of ids is at least {@code idMs} from now on. */
+    public static long caughtUpMs(long idMs, long wallMs) {
+        return idMs + (idMs - wallMs) / (SLOWNESS - 1) + 1;
+    }
+
+    /** The time for new ids. */
+    public long idTimeMs(long wallMs) {
+        long endMs = caughtUpMs.get();
+        return wallMs >= endMs ? wallMs : endMs - (endMs - wallMs) / SLOWNESS;
+    }
+
+    public long firstIdMs() {
+        return firstIdMs;
+    }
+
+    public void opened(long idMs) {
+        firstIdMs = idMs;
+    }
+}

@@ -1,0 +1,75 @@
+package dev.tidemark.keeper.append;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Shares the slots of a bounded table among clients, so that one client can't keep others out. The table's nominal
+ * slots go to the first who ask. An eighth more is a reserve. There, a connection gets a slot only while it holds fewer
+ * slots than are left, and in the last quarter of the reserve the same applies to an address. So clients that hold many
+ * slots are refused first, and clients that hold few still find one. One thread.
+ *
+ * <p>Clients are named {@code address#connection}. The empty name stands for all clients from before this process.
+ */
+final class ClientSlots {
+    static final String UNKNOWN = "";
+    private static final int RESERVE_PART = 8;
+    private static final int FOR_OTHER_ADDRESSES_PART = 4;
+
+    private final int max;
+    private final int reserve;
+    /** Number of slots by connection, and by address. */
+    private final Map<String, Integer> held = new HashMap<>();
+
+    ClientSlots(int max) {
+        this.max = max;
+        this.reserve = max / RESERVE_PART;
+    }
+
+    /** Number of slots including the reserve. */
+    int maxInAll() {
+        return max + reserve;
+    }
+
+    void take(String client) {
+        if (!client.isEmpty()) {
+            held.merge(client, 1, Integer::sum);
+            held.merge(address(client), 1, Integer::sum);
+        }
+    }
+
+    void free(String client) {
+        if (!client.isEmpty()) {
+            held.computeIfPresent(client, (same, places) -> places == 1 ? null : places - 1);
+            held.computeIfPresent(address(client), (same, places) -> places == 1 ? null : places - 1);
+        }
+    }
+
+    private static String address(String client) {
+        return client.substring(0, Math.max(0, client.indexOf('#')));
+    }
+
+    private int held(String name) {
+        return held.getOrDefault(name, 0);
+    }
+
+    /**
+     * True if a client may have one of the free slots.
+     *
+     * @param taken number of slots in use
+     */
+    boolean hasOneFor(String client, int taken) {
+        int left = maxInAll() - taken;
+        return taken < max
+                || (held(client) < left && (left > reserve / FOR_OTHER_ADDRESSES_PART || held(address(client)) < left));
+    }
+
+    /**
+     * True if {@code client} should make room before {@code other}, because its address holds more slots, or as many
+     * and its connection holds more.
+     */
+    boolean holdsMore(String client, String other) {
+        int byAddress = Integer.compare(held(address(client)), held(address(other)));
+        return byAddress > 0 || (byAddress == 0 && held(client) > held(other));
+    }
+}

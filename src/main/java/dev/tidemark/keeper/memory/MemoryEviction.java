@@ -1,0 +1,170 @@
+package dev.tidemark.keeper.memory;
+
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.keeper.stripe.StripeMemory;
+import dev.tidemark.runtime.Clock;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Frees memory of one keeper's stripes when all keepers together hold too much. Runs on the keeper's event loop.
+ *
+ * <p>Events are released in this order. First, the second copies that are held for followers. Then folded events, the
+ * oldest of all stripes first, even if tails need them. Then sealed events that aren't folded yet, because Redis still
+ * has them. If that isn't enough, provisional events become final early in the stripes that hold most, so that they can
+ * be folded and released.
+ */
+public final class MemoryEviction {
+    /** Pause after an attempt that freed nothing, because an attempt is expensive with many stripes. */
+    private static final long FRUITLESS_NS = 20_000_000;
+    /**
+     * Pause after an attempt that found too few folded events to make room for the streams' objects. No append waits
+     * for that room.
+     */
+    private static final long UNFOLDED_NS = 1_000_000_000;
+
+    public final MemoryBudget budget;
+    public final IdleTails idleTails;
+    private final Clock clock;
+
+    /**
+     * A stripe's entry in the queue of stripes with sealed chunks, which is sorted by the time at which the oldest
+     * chunk ends.
+     */
+    public record Oldest(long ms, long number, StripeMemory memory) {}
+
+    private final NavigableSet<Oldest> sealed =
+            new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
+
+    private long numbers;
+
+    /** The stripes with an acceptance window. */
+    private final Set<StripeMemory> windows = new LinkedHashSet<>();
+    /** Heap bytes of this keeper's events. */
+    private long bytes;
+
+    private long notBeforeNs;
+    private long crowdedNotBeforeNs;
+    /** True if an append was refused since the last tick. */
+    private boolean refused;
+    /** Most bytes that the provisional events of a stripe may take now. */
+    private long provisionalBytesMax = Long.MAX_VALUE;
+
+    public MemoryEviction(MemoryBudget budget, Clock clock) {
+        this.budget = budget;
+        this.clock = clock;
+        idleTails = new IdleTails(this, clock);
+        this.notBeforeNs = clock.monotonicNs();
+        this.crowdedNotBeforeNs = notBeforeNs;
+    }
+
+    /** Records that this keeper's events take {@code difference} more bytes, or fewer if it is negative. */
+    public void changed(long difference) {
+        bytes += difference;
+        budget.changed(difference);
+    }
+
+    /**
+     * Replaces a stripe's entry in the queue of stripes with sealed chunks, and returns the new entry.
+     *
+     * @param oldest the stripe's oldest sealed chunk; null if it has none, and so leaves the queue
+     */
+    public @Nullable Oldest place(StripeMemory memory, @Nullable Oldest before, @Nullable Chunk oldest) {
+        if (before != null) {
+            sealed.remove(before);
+        }
+        Oldest place = oldest == null ? null : new Oldest(oldest.last().ms(), numbers++, memory);
+        if (place != null) {
+            sealed.add(place);
+        }
+        return place;
+    }
+
+    public void windowOpened(StripeMemory memory) {
+        windows.add(memory);
+    }
+
+    public void closed(StripeMemory memory) {
+        windows.remove(memory);
+    }
+
+    /**
+     * Tries to free room for {@code more} bytes of a stripe that already holds {@code held}. Returns false if there is
+     * still too little; all keepers then free room for the retry.
+     */
+    public boolean makesRoomFor(long more, long held) {
+        free(budget.surplus(more));
+        boolean hasRoom = budget.hasRoomFor(more, held);
+        if (!hasRoom) {
+            refused = true;
+            budget.want(more, clock.monotonicNs());
+        }
+        return hasRoom;
+    }
+
+    /** Frees this keeper's share of the bytes that all keepers together hold too many. */
+    public void tick() {
+        long surplus = budget.surplus(budget.wanted(clock.monotonicNs()));
+        free(shareOf(surplus));
+        freeFolded(shareOf(budget.bytesOverHeapShare()));
+        boolean isShort = refused || budget.isShort();
+        refused = false;
+        provisionalBytesMax = Math.min(isShort ? budget.left() : Long.MAX_VALUE, budget.provisionalBytesMax());
+        if (provisionalBytesMax < Long.MAX_VALUE) {
+            windows.forEach(StripeMemory::settleEarly);
+        }
+    }
+
+    private long shareOf(long surplus) {
+        return surplus <= 0 || bytes <= 0
+                ? 0
+                : (long) Math.ceil((double) surplus * bytes / Math.max(bytes, budget.bytes()));
+    }
+
+    private void freeFolded(long wanted) {
+        if (wanted > 0 && clock.monotonicNs() >= crowdedNotBeforeNs && freeOldest(wanted, false) < wanted) {
+            crowdedNotBeforeNs = clock.monotonicNs() + UNFOLDED_NS;
+        }
+    }
+
+    /**
+     * Most bytes that the provisional events of a stripe may take. There is no such limit as long as neither memory nor Redis is short.
+     */
+    public long provisionalBytesMax() {
+        return provisionalBytesMax;
+    }
+
+    private void free(long wanted) {
+        if (wanted <= 0 || clock.monotonicNs() < notBeforeNs) {
+            return;
+        }
+        long freed = 0;
+        for (StripeMemory memory : windows) {
+            freed += memory.releaseArrivals();
+        }
+        freed += freeOldest(wanted - freed, false);
+        freed += freeOldest(wanted - freed, true);
+        if (freed == 0) {
+            notBeforeNs = clock.monotonicNs() + FRUITLESS_NS;
+        }
+    }
+
+    /** Releases the oldest chunks of all stripes; returns their bytes. */
+    private long freeOldest(long wanted, boolean unfoldedToo) {
+        long freed = idleTails.free(wanted);
+        Oldest at = sealed.isEmpty() ? null : sealed.first();
+        while (at != null && freed < wanted) {
+            if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
+                Oldest next = sealed.higher(at);
+                // The stripe moves back in the queue, where this loop meets it again.
+                freed += at.memory.releaseOldest(wanted - freed, next == null ? Long.MAX_VALUE : next.ms, unfoldedToo);
+            }
+            at = sealed.higher(at);
+        }
+        return freed;
+    }
+}

@@ -1,0 +1,138 @@
+package dev.tidemark.read;
+
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.EventLoop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Schedules the delivery to the followers of one stream on one event loop. The followers are called members here. A
+ * <i>round</i> serves each member once, and covers all notifications since the last round.
+ *
+ * <p>A round serves only some members in each task, so that the loop can do other work in between. The pause after a
+ * round is four times as long as the round took, but at most {@link #PAUSE_NS_MAX}. Rounds with few members are so
+ * short that the pause is skipped.
+ */
+public final class FanOut<M> {
+    private static final long PAUSE_NS_MAX = 2_000_000;
+    /**
+     * Shorter pauses are skipped. Timers count milliseconds, so such a pause would delay events by far more than it
+     * saves.
+     */
+    private static final long PAUSE_NS_MIN = 500_000;
+    /**
+     * Departed members that the list tolerates, beyond one for each live member, before it is cleaned between rounds.
+     */
+    private static final int LEFT_MAX = 16;
+
+    /** The work of a round. */
+    public interface Work<M> {
+        void begin();
+
+        void serve(M member);
+
+        void end();
+
+        boolean hasLeft(M member);
+    }
+
+    private final Work<M> work;
+    private final EventLoop loop;
+    private final Clock clock;
+    private final int membersPerTurn;
+    /** True if a round was requested and hasn't begun. Any thread. */
+    private final AtomicBoolean due = new AtomicBoolean();
+
+    // The other fields belong to the loop.
+    private final List<M> members = new ArrayList<>();
+    private int live;
+    private boolean inRound;
+    private boolean anotherRound;
+    private int nextMember;
+    private long roundNs;
+    private long pausedUntilNs;
+
+    public FanOut(Work<M> work, EventLoop loop, Clock clock, int membersPerTurn) {
+        this.work = work;
+        this.loop = loop;
+        this.clock = clock;
+        this.membersPerTurn = membersPerTurn;
+        pausedUntilNs = clock.monotonicNs();
+    }
+
+    public void join(M member) {
+        members.add(member);
+        live++;
+    }
+
+    /** Records that a member has left. Returns true if no member remains. */
+    public boolean leave() {
+        live--;
+        if (live > 0 && !inRound && members.size() > 2 * live + LEFT_MAX) {
+            members.removeIf(work::hasLeft);
+        }
+        return live == 0;
+    }
+
+    /** Returns a copy of the list of members, which may include some that have left. */
+    public List<M> members() {
+        return List.copyOf(members);
+    }
+
+    public boolean isUnderWay() {
+        return inRound;
+    }
+
+    /** Asks for a round. Any thread. */
+    public void request() {
+        if (!due.getAndSet(true)) {
+            loop.post(this::begin);
+        }
+    }
+
+    private void begin() {
+        long restNs = pausedUntilNs - clock.monotonicNs();
+        if (restNs >= PAUSE_NS_MIN) {
+            loop.schedule(Math.max(1, Math.min(restNs, PAUSE_NS_MAX) / 1_000_000), this::round);
+        } else {
+            round();
+        }
+    }
+
+    private void round() {
+        due.set(false);
+        if (inRound) {
+            anotherRound = true;
+            return;
+        }
+        inRound = true;
+        work.begin();
+        nextMember = 0;
+        roundNs = 0;
+        turn();
+    }
+
+    private void turn() {
+        long startNs = clock.monotonicNs();
+        int stop = Math.min(members.size(), nextMember + membersPerTurn);
+        while (nextMember < stop) {
+            work.serve(members.get(nextMember));
+            nextMember++;
+        }
+        long nowNs = clock.monotonicNs();
+        roundNs += nowNs - startNs;
+        if (nextMember < members.size()) {
+            loop.post(this::turn);
+            return;
+        }
+        inRound = false;
+        work.end();
+        pausedUntilNs = nowNs + Math.min(PAUSE_NS_MAX, 4 * roundNs);
+        members.removeIf(work::hasLeft);
+        if (anotherRound) {
+            anotherRound = false;
+            request();
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package dev.tidemark.read;
+
+import dev.tidemark.runtime.DurationHistogram;
+import java.util.EnumMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * Metrics of reads: the number of events that came from memory, live log and archive, and the time to a read's first
+ * events. Events that followers get at the tail aren't counted. Any thread.
+ */
+public final class ReadMetrics {
+    private final Map<Origin, OfOrigin> byOrigin = new EnumMap<>(Origin.class);
+
+    /** The sources from which events are read. */
+    public enum Origin {
+        MEMORY,
+        LIVE,
+        ARCHIVE;
+
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private record OfOrigin(LongAdder events, DurationHistogram firstEvents) {}
+
+    public ReadMetrics() {
+        for (Origin place : Origin.values()) {
+            byOrigin.put(place, new OfOrigin(new LongAdder(), new DurationHistogram()));
+        }
+    }
+
+    private OfOrigin of(Origin place) {
+        return Objects.requireNonNull(byOrigin.get(place));
+    }
+
+    public void countRead(Origin place, int count) {
+        of(place).events.add(count);
+    }
+
+    /** Records the time from a request to its first events, which came from {@code place}. */
+    public void first(Origin place, long ns) {
+        of(place).firstEvents.add(ns);
+    }
+
+    /** Number of events that were read from {@code place}. */
+    public long events(Origin place) {
+        return of(place).events.sum();
+    }
+
+    /** Times from a request to its first events, for requests whose first events came from {@code place}. */
+    public DurationHistogram firstEvents(Origin place) {
+        return of(place).firstEvents;
+    }
+}

@@ -1,0 +1,305 @@
+package dev.tidemark.shard.interim;
+
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.livelog.StoredEnds;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.KeyedSerializer;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes the ends of a shard's streams to Redis. An end is written after each upload, and only then may the uploaded
+ * events be trimmed. So Redis has all events above each end, and a stream without an end has all its events there. Any
+ * thread.
+ */
+public final class EndWriter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EndWriter.class);
+
+    /** Most ends that are written concurrently, apart from those that a caller waits for. */
+    private static final int AT_ONCE = 16;
+
+    /** Time after which a creation or a deletion in progress is assumed to have ended. */
+    private static final long SETTLED_MS = 1_000;
+
+    /** The operations of the shard that this class needs. */
+    public interface Ports {
+
+        @Nullable
+        KeeperStream find(StreamName name);
+
+        Iterator<String> youngNames();
+
+        /** A live view of all streams but the idle ones. */
+        Collection<KeeperStream> awake();
+
+        Future<StreamEnd> endOf(KeeperStream stream);
+
+        /** The position up to which the tier has the stream. */
+        Position copied(StreamId stream);
+
+        /** Reports that more of a stream may be trimmed. */
+        void noted(KeeperStream stream);
+
+        /** Writes the creations, changes and deletions again that Redis has lost. */
+        Future<Void> retell();
+
+        Future<?> pause(long ms);
+    }
+
+    /**
+     * The uploaded positions in a stream's ends.
+     *
+     * @param written the position in the newest end that Redis has confirmed
+     * @param tried the position in the newest end that was sent, even if that write failed
+     */
+    private record Marks(Position written, Position tried) {
+
+        Marks and(Marks other) {
+            return new Marks(Position.max(written, other.written), Position.max(tried, other.tried));
+        }
+    }
+
+    private final StoredEnds table;
+    private final long epoch;
+    private final String note;
+    private final Ports shard;
+    private final CallerContext callers;
+    private final KeyedSerializer<StreamId> turns;
+    private final TrustMarker voucher;
+    private final AtomicLong numbers = new AtomicLong();
+
+    /** Has only the streams that are awake. */
+    private final Map<StreamId, Marks> marks = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final Set<KeeperStream> due = new LinkedHashSet<>();
+    private int writing;
+
+    public EndWriter(StoredEnds table, long epoch, String note, Ports shard, CallerContext callers) {
+        this.table = table;
+        this.epoch = epoch;
+        this.note = note;
+        this.shard = shard;
+        this.callers = callers;
+        turns = new KeyedSerializer<>(callers);
+        voucher = new TrustMarker(table, epoch);
+    }
+
+    /** The position above which nothing is trimmed. */
+    public Position trimmable(StreamId stream) {
+        Marks known = marks.get(stream);
+        return known == null ? Position.ZERO : Position.min(known.written, shard.copied(stream));
+    }
+
+    /** The highest watermark for clients: the one that an interim owner would show, unless Redis is unreachable. */
+    public Position shown(StreamId stream) {
+        Position copied = shard.copied(stream);
+        Marks known = marks.get(stream);
+        if (known == null) {
+            // A first write may have read an older uploaded position, and be about to add it to the map.
+            synchronized (this) {
+                known = marks.get(stream);
+            }
+        }
+        return known == null ? copied : Position.min(known.tried, copied);
+    }
+
+    // ---- one stream
+
+    /** Schedules a write of the end, if the tier has more of the stream than the end in Redis shows. */
+    public void copied(KeeperStream stream) {
+        if (isBehind(stream)) {
+            synchronized (this) {
+                due.add(stream);
+            }
+            writeDue();
+        }
+    }
+
+    private boolean isBehind(KeeperStream stream) {
+        return !stream.isDeleted()
+                && !stream.isIdle()
+                && shard.copied(stream.id()).isAfter(trimmable(stream.id()));
+    }
+
+    /** Writes some of the ends that are due. After a failure, the next call tries again. */
+    public void writeDue() {
+        for (KeeperStream next = takeDue(); next != null; next = takeDue()) {
+            KeeperStream stream = next;
+            catchUp(stream).onComplete(written -> {
+                synchronized (this) {
+                    writing--;
+                    if (written.failed() && isBehind(stream)) {
+                        due.add(stream);
+                    }
+                }
+                if (written.succeeded()) {
+                    writeDue();
+                } else {
+                    LOG.debug(
+                            "the end of {} is written later: {}",
+                            stream.id(),
+                            written.cause().getMessage());
+                }
+            });
+        }
+    }
+
+    private synchronized @Nullable KeeperStream takeDue() {
+        if (writing >= AT_ONCE || due.isEmpty()) {
+            return null;
+        }
+        KeeperStream next = due.iterator().next();
+        due.remove(next);
+        writing++;
+        return next;
+    }
+
+    /** Writes the end now, if the tier has more of the stream than the end in Redis shows. */
+    public Future<Void> catchUp(KeeperStream stream) {
+        // The pause keeps a long queue of such calls from overflowing the stack.
+        return turns.run(
+                stream.id(),
+                () -> isBehind(stream) ? write(stream, false) : shard.pause(0).mapEmpty());
+    }
+
+    /** Writes the end of a stream that is about to lose its keys. */
+    public Future<Void> writeBeforeIdle(KeeperStream stream) {
+        return turns.run(stream.id(), () -> write(stream, true));
+    }
+
+    /**
+     * The uploaded position for the next end. Clients see no higher watermark until a later end is written, or an
+     * interim owner would show a lower one.
+     */
+    private synchronized Position beginWrite(StreamId stream) {
+        Position copied = shard.copied(stream);
+        marks.putIfAbsent(stream, new Marks(Position.ZERO, copied));
+        return copied;
+    }
+
+    private Future<Void> write(KeeperStream stream, boolean rests) {
+        StreamId id = stream.id();
+        Position copied = beginWrite(id);
+        long number = numbers.incrementAndGet();
+        return shard.endOf(stream)
+                .compose(end -> {
+                    boolean isIdle = rests || stream.isIdle() || stream.idling().isUnopened();
+                    return table.write(
+                            id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
+                })
+                .transform(written -> {
+                    marks.merge(id, new Marks(written.succeeded() ? copied : Position.ZERO, copied), Marks::and);
+                    if (stream.isDeleted() || stream.isIdle()) {
+                        marks.remove(id);
+                    }
+                    if (stream.isDeleted()) {
+                        // The deletion may have removed the end before this write arrived.
+                        return table.drop(id);
+                    }
+                    shard.noted(stream);
+                    return written.succeeded() ? Future.succeededFuture() : Future.failedFuture(written.cause());
+                });
+    }
+
+    /** Forgets a stream if it is deleted. */
+    public void changed(KeeperStream stream) {
+        if (stream.isDeleted()) {
+            marks.remove(stream.id());
+        }
+    }
+
+    // ---- all streams
+
+    /** Renews the voucher. Rewrites all ends first if the next owner couldn't trust them. One call at a time. */
+    public Future<Void> vouch() {
+        // Young streams first: one that becomes direct is awake before it stops being young. One that becomes idle
+        // meanwhile writes its own end.
+        return voucher.renew(note, () -> shard.retell().compose(told -> checkRegistry()), () -> {
+            Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
+            return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
+                    .compose(young -> writeAll(
+                            shard.awake().stream()
+                                    .map(stream -> stream.name().value())
+                                    .iterator(),
+                            written::add));
+        });
+    }
+
+    /** See {@link TrustMarker#withdraw}. */
+    public Future<Void> withdraw() {
+        return voucher.withdraw();
+    }
+
+    /**
+     * Fails if the registry lists deleted streams, as it does in a Redis that has gone back. Only the tier could show
+     * their deletion to the next owner.
+     */
+    private Future<Void> checkRegistry() {
+        return strangers()
+                .compose(first -> first.isEmpty()
+                        ? Future.succeededFuture()
+                        : shard.pause(SETTLED_MS)
+                                .compose(passed -> strangers())
+                                .compose(second -> Collections.disjoint(first, second)
+                                        ? Future.succeededFuture()
+                                        : Future.failedFuture("Redis names streams that are deleted")));
+    }
+
+    private Future<Set<StreamId>> strangers() {
+        return table.registered()
+                .map(all -> all.entrySet().stream()
+                        .map(entry -> RecordText.described(entry.getKey(), entry.getValue()))
+                        .filter(Objects::nonNull)
+                        .map(StreamRecord::id)
+                        .filter(id -> {
+                            KeeperStream ours = shard.find(id.name());
+                            return ours == null || !ours.id().equals(id);
+                        })
+                        .collect(Collectors.toSet()));
+    }
+
+    private Future<Void> writeAll(Iterator<String> names, Predicate<KeeperStream> isDue) {
+        Promise<Void> done = callers.promise();
+        writeAll(names, isDue, done);
+        return done.future();
+    }
+
+    private void writeAll(Iterator<String> left, Predicate<KeeperStream> isDue, Promise<Void> done) {
+        List<Future<Void>> some = new ArrayList<>();
+        while (some.size() < AT_ONCE && left.hasNext()) {
+            KeeperStream stream = shard.find(new StreamName(left.next()));
+            if (stream != null && isDue.test(stream)) {
+                some.add(turns.run(stream.id(), () -> write(stream, false)));
+            }
+        }
+        if (some.isEmpty()) {
+            done.complete();
+        } else {
+            Future.join(some).onComplete(written -> writeAll(left, isDue, done), done::fail);
+        }
+    }
+}

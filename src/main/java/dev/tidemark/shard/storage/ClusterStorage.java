@@ -1,0 +1,262 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.fold.StreamEnd;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.interim.EndWriter;
+import dev.tidemark.shard.interim.JournalHolds;
+import dev.tidemark.spread.ArchiveCalls;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.sync.TierStop;
+import io.vertx.core.Future;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The storage of a cluster's owner. The next owner won't see this disk, so each record is written to Redis first, and
+ * an event counts as durable only once the tier has it. Redis also gets the end of each archive, from which an interim
+ * owner can serve.
+ */
+public final class ClusterStorage extends TieredStorage {
+    /** Longest wait for Redis to confirm that the voucher is withdrawn. */
+    private static final long CONFIRM_MS = 3_000;
+
+    private final RedisRecords records;
+    private final RegistryResync retelling;
+    private final EndWriter ends;
+    private final JournalHolds holds;
+    private final TierRules rules;
+
+    /**
+     * @param epoch number of this owner
+     * @param note for the next owner, who finds it in the voucher
+     */
+    public ClusterStorage(Dependencies ground, long epoch, String note) {
+        super(ground);
+        records = new RedisRecords(
+                ground,
+                store,
+                this::streams,
+                this::removeFromTier,
+                stream -> Future.succeededFuture(tier.isPurging(stream)));
+        retelling = new RegistryResync(ground, records, this::streams);
+        ends = new EndWriter(ground.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(ground.vertx()));
+        holds = new JournalHolds(ground.liveLog());
+        TierRules ofTier = super.rules();
+        rules = new TierRules(
+                holds.limit(ends::trimmable), ofTier.prunable(), ofTier.leavable(), ofTier.localMaxAgeMs());
+    }
+
+    // ---- events
+
+    @Override
+    public TierRules rules() {
+        return rules;
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return tier.over(archive(stream.id()), stream, ends::shown);
+    }
+
+    @Override
+    Future<Void> keepFolded(LiveStream stream, Position through) {
+        return tier.keep(stream, through)
+                .compose(kept -> ends.catchUp((KeeperStream) stream).otherwiseEmpty());
+    }
+
+    @Override
+    void uploaded(KeeperStream stream) {
+        ends.copied(stream);
+    }
+
+    /** A journal keeps its entries, because an interim owner loads the groups from Redis. */
+    @Override
+    StreamKeys.Left leftInRedis(KeeperStream stream) {
+        return stream.name().isJournal() ? StreamKeys.Left.ENTRIES : super.leftInRedis(stream);
+    }
+
+    @Override
+    Future<Void> beforeRest(KeeperStream stream) {
+        return ends.writeBeforeIdle(stream);
+    }
+
+    @Override
+    public Future<Boolean> hold(LiveStream journal, Position first) {
+        return holds.hold(journal, first);
+    }
+
+    @Override
+    public Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
+        return ground.vertx()
+                .executeBlocking(
+                        () -> new ArchiveCalls.Sizes(
+                                Pruning.size(folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
+                        false);
+    }
+
+    // ---- records
+
+    @Override
+    public RecordStore records() {
+        return records;
+    }
+
+    private Future<Void> removeFromTier(StreamRecord record, Future<Void> fromDisk) {
+        return fromDisk.onComplete(removed -> tier.purgeLater(record.id(), record.stripes()))
+                .compose(removed -> tier.storeTombstone(record.id()));
+    }
+
+    /** Removes the tombstone on disk at once, because Redis keeps the authoritative one. */
+    @Override
+    void settleTombstone(StreamId stream, int stripes) {
+        holds.forget(stream);
+        ground.found().records().remove(stream);
+    }
+
+    @Override
+    Future<Void> dropTombstone(StreamId stream) {
+        return records.dropTombstone(stream);
+    }
+
+    // ---- start
+
+    /**
+     * Waits for the tier, because no watermark can be shown before that. After the first upload, the next owner can
+     * also distinguish an empty tier from one whose disk isn't mounted. The store isn't tested here, because the node
+     * has done that for all its shards.
+     */
+    @Override
+    public Future<?> firstListing() {
+        for (StreamRecord stream : ground.found().listing().unfinished()) {
+            tier.purgeLater(stream.id(), stream.stripes());
+        }
+        return tier.upload().compose(looked -> tier.reached()).compose(reached -> tier.copyQueue());
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        super.beginWork(audits);
+        BackgroundWork work = ground.work();
+        long eraseWithinMs = ground.options().eraseWithinMs();
+        work.every(
+                Math.min(BackgroundWork.SELDOM_MS, eraseWithinMs / 4),
+                "old tombstones stay in the tier",
+                () -> work.awaited(tier.sweepTombstones(eraseWithinMs)));
+        streams().watch(ends::changed);
+        work.every(BackgroundWork.OFTEN_MS, "the ends of streams can't be written", () -> {
+            ends.writeDue();
+            return Future.succeededFuture();
+        });
+        work.repeatQuietly(
+                "the ends of streams can't be written", () -> repairRegistry().compose(told -> ends.vouch()));
+    }
+
+    // ---- stop
+
+    @Override
+    public Future<Void> repairRegistry() {
+        return retelling.ifRedisHasLostAll();
+    }
+
+    @Override
+    public boolean hasUrgent() {
+        return tier.hasUrgent();
+    }
+
+    @Override
+    public Future<?> foldOpenStreams() {
+        return Future.join(streams().view().stream()
+                .filter(stream -> stream.snapshot().isOpen())
+                .map(fold::foldAll)
+                .toList());
+    }
+
+    @Override
+    public Future<Void> upload() {
+        return tier.uploadAll(false).compose(uploaded -> tier.reached());
+    }
+
+    @Override
+    public Future<?> leaveMark() {
+        return tier.newStop().leaveMark(ground.ids().handOverText(streams().view()));
+    }
+
+    @Override
+    public Future<?> save(long timeoutMs) {
+        return foldRemaining(timeoutMs)
+                .andThen(folded -> nameWindows())
+                // No interim owner may follow the marker of a clean stop: it would accept events before its claim
+                // invalidates the marker.
+                .compose(folded -> stopsInOrder && stop.hasCopied()
+                        ? ends.withdraw().timeout(CONFIRM_MS, TimeUnit.MILLISECONDS)
+                        : Future.<Void>succeededFuture())
+                .onFailure(failure -> stopsInOrder = false);
+    }
+
+    private void nameWindows() {
+        TierStop.name(
+                "only Redis has the events in the acceptance window of",
+                streams().view().stream()
+                        .filter(stream -> stream.settings().acceptanceWindowMs() > 0)
+                        .filter(stream ->
+                                stream.newest().isAfter(fold.status(stream).watermark()))
+                        .map(stream -> stream.name().toString())
+                        .toList());
+    }
+
+    private final class ForEnds implements EndWriter.Ports {
+        @Override
+        public @Nullable KeeperStream find(StreamName name) {
+            return streams().find(name);
+        }
+
+        @Override
+        public Iterator<String> youngNames() {
+            return young.queue().catalog().namesFrom("");
+        }
+
+        @Override
+        public Collection<KeeperStream> awake() {
+            return streams().view();
+        }
+
+        @Override
+        public Future<StreamEnd> endOf(KeeperStream stream) {
+            return fold.endOf(stream, local -> tier.over(local, stream, SafeMark.NOT_NEEDED));
+        }
+
+        @Override
+        public Position copied(StreamId stream) {
+            return tier.trimmable().of(stream);
+        }
+
+        @Override
+        public void noted(KeeperStream stream) {
+            mayTrim(stream);
+        }
+
+        @Override
+        public Future<Void> retell() {
+            return retelling.run();
+        }
+
+        @Override
+        public Future<?> pause(long ms) {
+            return ground.vertx().timer(Math.max(1, ms));
+        }
+    }
+}

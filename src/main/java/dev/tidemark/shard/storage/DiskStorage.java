@@ -1,0 +1,459 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.shared.QueueHost;
+import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.erase.ErasureTargets;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.ArchiveStreamStore;
+import dev.tidemark.fold.FoldMetrics;
+import dev.tidemark.fold.FoldPorts;
+import dev.tidemark.fold.FoldWorkers;
+import dev.tidemark.fold.StreamStore;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.JournalDirectory;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.livelog.ManagedLiveLog;
+import dev.tidemark.livelog.process.AofScrubber;
+import dev.tidemark.livelog.process.ChildRedis;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.IdleRound;
+import dev.tidemark.retention.LifetimeRound;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.shard.state.OpenedState;
+import dev.tidemark.stream.AdoptedKeyState;
+import dev.tidemark.stream.Folds;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import io.vertx.core.Future;
+import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The storage of a single server: the fold, and archives in the data directory. An event counts as durable once it is
+ * folded.
+ */
+public class DiskStorage implements Storage {
+    private static final Logger LOG = LoggerFactory.getLogger(DiskStorage.class);
+    private static final long AUDIT_BEAT_MS = 500;
+
+    /** The inflated blocks of all shared queues may take the heap divided by this. */
+    private static final int KEPT_BLOCKS_PART = 32;
+
+    private static final long KEPT_BLOCKS_BYTES_MAX = 64 << 20;
+
+    final Dependencies ground;
+    final YoungQueue young;
+    final FoldWorkers fold;
+    final ArchiveStreamStore folders;
+    final StreamStore store;
+
+    /** Null if Redis is external. */
+    private final @Nullable AofScrubber scrubbing;
+
+    // Null until attach is called.
+    private volatile @Nullable StreamDirectory streams;
+    private volatile @Nullable RetentionVerticle retention;
+
+    private volatile boolean hasRun;
+
+    /** True once the last fold has left nothing, in a shard whose start had succeeded. */
+    volatile boolean stopsInOrder;
+
+    @SuppressWarnings("this-escape") // the fold and the store call back only after the start
+    public DiskStorage(Dependencies ground) {
+        this.ground = ground;
+        OpenedState found = ground.found();
+        ManagedLiveLog managed = ground.managed();
+        CallerContext callers = CallerContext.of(ground.vertx());
+        young = new YoungQueue(ground);
+        FoldPorts ports = new FoldPorts(
+                ground.keepers(),
+                managed,
+                managed,
+                this::archive,
+                ground.pressure(),
+                stream -> rules().trimmable().of(stream),
+                stream -> rules().prunable().of(stream),
+                ground.clock());
+        fold = FoldWorkers.over(ports, callers, foldLanes(), trims() / foldLanes());
+        RecordedDeletions admin = new RecordedDeletions(managed, ground.ids());
+        folders = new ArchiveStreamStore(
+                found.archive(), found.records(), admin, fold, ground.ids()::creating, this::removed);
+        store = new StreamStore(young.queue(), folders, admin, fold, this::leftRedis, callers);
+        ChildRedis child = found.live().child();
+        scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
+    }
+
+    /**
+     * Number of the fold's lanes. A small fold mostly waits for the disk, so several lanes help even on one core. Each
+     * may hold some slices, so a small heap has fewer.
+     */
+    private int foldLanes() {
+        return Math.toIntExact(Math.max(2, Math.min(4, ground.machine().heapBytes() / (128 << 20))));
+    }
+
+    /**
+     * Number of concurrent trims. It depends on the heap, because each trim ends by reading an entry, which may be
+     * large.
+     */
+    private int trims() {
+        return (int) Math.min(
+                256, ground.machine().heapBytes() / (8 << 20) / ground.options().shards());
+    }
+
+    final StreamDirectory streams() {
+        return Objects.requireNonNull(streams);
+    }
+
+    final RetentionVerticle retention() {
+        return Objects.requireNonNull(retention);
+    }
+
+    // ---- the rules that a tier or a cluster changes
+
+    /** Completes when folded events count as archived for clients. */
+    Future<Void> keepFolded(LiveStream stream, Position through) {
+        return Future.succeededFuture();
+    }
+
+    /** The position that uploads must have reached before a young stream becomes idle. */
+    SafeMark copied() {
+        return SafeMark.NOT_NEEDED;
+    }
+
+    /** The position up to which the shared queue and the journals may drop events. */
+    SafeMark prunable() {
+        return SafeMark.NOT_NEEDED;
+    }
+
+    /** True if the tier has a folder up to a position, or if there is no tier. */
+    boolean tierHas(StreamId folder, Position through) {
+        return true;
+    }
+
+    /** A reader of a folder that also has the older events from the tier. */
+    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
+        return folder;
+    }
+
+    /**
+     * The data that an idle stream leaves in Redis. Other programs may read its keys in an external Redis, but the
+     * layout of the server's own Redis is private.
+     */
+    StreamKeys.Left leftInRedis(KeeperStream stream) {
+        boolean keepsKeys = ground.found().live().child() == null && !young.idlesWithoutKeys(stream.id());
+        return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
+    }
+
+    /** Called before an idle stream leaves the registry. */
+    Future<Void> beforeRest(KeeperStream stream) {
+        return Future.succeededFuture();
+    }
+
+    /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocks. */
+    void settleTombstone(StreamId stream, int stripes) {
+        young.queue().changes().removeWithFolder(stream);
+        ground.found().records().remove(stream);
+    }
+
+    /** Runs the folds of a stop. True if they have left nothing. */
+    Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+        // Events of closed streams can wait in Redis only if their loss would be noticed.
+        return ground.ids().mayLackAcknowledgements() ? last.ofAllStreams(timeoutMs) : last.ofOpenStreams(timeoutMs);
+    }
+
+    // ---- ports
+
+    @Override
+    public ArchivedState archived() {
+        return fold;
+    }
+
+    @Override
+    public RecordStore records() {
+        return store;
+    }
+
+    @Override
+    public AdoptedKeyState.Store keyNotes() {
+        return store;
+    }
+
+    @Override
+    public Folds folds() {
+        return fold;
+    }
+
+    @Override
+    public FoldMetrics foldMetrics() {
+        return fold.metrics;
+    }
+
+    @Override
+    public ArchiveAppender archive(StreamId stream) {
+        return store.archive(stream);
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return archive(stream.id());
+    }
+
+    @Override
+    public Workers tierWorkers(Workers near) {
+        return near;
+    }
+
+    // ---- start
+
+    @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        this.streams = streams;
+        this.retention = retention;
+        StreamRecords.Listing listing = ground.found().listing();
+        listing.absent().forEach(ground.found().archive()::markAbsent);
+        Stream.concat(listing.streams().stream(), listing.absent().stream())
+                .map(catalog::entryFor)
+                .forEach(entry -> {
+                    folders.found(entry);
+                    streams.found(entry);
+                });
+        young.addTo(streams, new StreamKeys(ground.liveLog(), this::beforeRest, this::leftInRedis), new ForQueue());
+    }
+
+    @Override
+    public Future<Void> deploy(Consumer<String> deployed) {
+        return fold.deploy(ground.vertx(), deployed);
+    }
+
+    @Override
+    public Runnable startIdling(LifetimeRound lives, EventLoop loop) {
+        return young.beginRest(streams(), new ForRest(), lives, loop);
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        BackgroundWork work = ground.work();
+        OpenedState found = ground.found();
+        work.every(AUDIT_BEAT_MS, "streams can't be audited", audits::tick);
+        work.every(
+                ground.options().keeperLimits().idleMs(),
+                "the files of unused streams can't be closed",
+                () -> work.onWorker(this::closeUnused));
+        new ArchiveSurvey(ground, store, fold, retention()).begin(streams());
+        if (scrubbing != null) {
+            work.every(BackgroundWork.OFTEN_MS, "deleted streams can't be removed from Redis's files", scrubbing::poll);
+        }
+        for (StreamRecord deleted : found.listing().unfinished()) {
+            store.finish(deleted)
+                    .onFailure(failure ->
+                            LOG.error("the removal of {} isn't finished: {}", deleted.id(), failure.getMessage()));
+        }
+        JournalDirectory journals = new JournalDirectory(streams());
+        work.every(
+                BackgroundWork.SELDOM_MS,
+                "the groups of deleted streams can't be removed",
+                () -> work.awaited(journals.deleteStrays(found.listing()::isUnreadable)));
+        found.listing().forgetStreams();
+        young.beginUpkeep(streams(), store, retention(), prunable());
+        hasRun = true;
+    }
+
+    private void closeUnused() {
+        Archive archives = ground.found().archive();
+        archives.closeUnused();
+        young.queue()
+                .keepBlocks(Math.min(KEPT_BLOCKS_BYTES_MAX, ground.machine().heapBytes() / KEPT_BLOCKS_PART)
+                        / ground.options().shards());
+        if (young.queue().exists()) {
+            archives.forgetClosed(stream -> young.queue().catalog().has(stream)
+                    && !streams().isAwake(stream.name())
+                    && !young.idle().hasTail(stream.name()));
+        }
+    }
+
+    @Override
+    public long sharedBytes() {
+        SharedQueue queue = young.queue();
+        long ofAwake = queue.catalog().folderBytes() == 0
+                ? 0
+                : streams().view().stream()
+                        .mapToLong(stream -> queue.catalog().folderBytes(stream.id()))
+                        .sum();
+        return queue.upkeep().bytes() + Math.max(0, queue.catalog().folderBytes() - ofAwake);
+    }
+
+    // ---- while the shard runs
+
+    @Override
+    public Future<Void> awaitDurable(LiveStream stream, Position through) {
+        return fold.foldAll(stream)
+                .compose(watermark ->
+                        watermark.isBefore(through) ? awaitDurable(stream, through) : keepFolded(stream, through));
+    }
+
+    @Override
+    public Future<Position> awaitAllDurable(LiveStream stream) {
+        return fold.foldAll(stream).compose(folded -> keepFolded(stream, folded).map(folded));
+    }
+
+    @Override
+    public Position durableThrough(LiveStream stream) {
+        return Position.min(fold.status(stream).watermark(), prunable().of(stream.id()));
+    }
+
+    @Override
+    public ErasureTargets newPlaces() {
+        return new ShardErasureTargets(this, ground, store, scrubbing);
+    }
+
+    private void removed(StreamId stream, int stripes) {
+        leftRedis();
+        ground.ids().removed(stream, stripes);
+        settleTombstone(stream, stripes);
+    }
+
+    private void leftRedis() {
+        if (scrubbing != null) {
+            scrubbing.deleted();
+        }
+    }
+
+    private final class ForQueue implements QueueHost {
+        @Override
+        public Runnable beginMove(StreamId id) {
+            KeeperStream stream = young.idle().beginMove(id);
+            return () -> {
+                folders.found(stream.entry);
+                stream.changes.stored();
+            };
+        }
+
+        @Override
+        public boolean isPlain(StreamId id) {
+            KeeperStream stream = streams().find(id);
+            return stream != null
+                    && !stream.isMerged()
+                    && !stream.record().staysDirect()
+                    && !id.generation().isAdopted()
+                    && stream.settings().arrivesInOrder()
+                    && !stream.snapshot(0).hasWindow();
+        }
+
+        @Override
+        public boolean mayEnter(StreamId id) {
+            KeeperStream stream = streams().find(id);
+            return stream != null && young.isRegistered() && young.idle().isRegistered(stream);
+        }
+
+        @Override
+        public boolean isCopied(StreamId folder, Position through) {
+            return tierHas(folder, through) || prunable().of(folder).equals(Position.MAX);
+        }
+
+        @Override
+        public Position earliest(StreamId id, ArchiveReader folder) {
+            KeeperStream stream = streams().find(id);
+            return (stream == null ? folder : withTier(stream, folder)).earliest();
+        }
+    }
+
+    private final class ForRest implements IdleRound.Archives {
+        @Override
+        public boolean mayGoIdle(KeeperStream stream) {
+            StreamId id = stream.id();
+            SharedQueue queue = young.queue();
+            boolean isDirect = !queue.catalog().has(id);
+            if (isDirect && (!queue.writesPieces() || !stream.settings().arrivesInOrder())) {
+                return false;
+            }
+            Position base = isDirect ? null : queue.catalog().base(id);
+            if (base != null && !tierHas(id, base)) {
+                return false;
+            }
+            if (stream.name().isJournal() || (!isDirect && young.idlesWithoutKeys(id))) {
+                return true;
+            }
+            return ground.options().measured().stream().noneMatch(stream.name().value()::startsWith)
+                    && (fold.status(stream).firstLive().equals(Position.ZERO)
+                            || young.idle().isCrowded());
+        }
+
+        @Override
+        public Future<Position> foldAll(LiveStream stream) {
+            return fold.foldAll(stream);
+        }
+
+        @Override
+        public Future<Void> prepare(LiveStream stream, Position lostThrough) {
+            // Nothing may be written to the shared queue after the last upload of a stop.
+            return ground.work().isStopping()
+                    ? Future.failedFuture("the shard stops")
+                    : ground.work()
+                            .awaited(store.prepareIdle(stream.id(), lostThrough))
+                            .mapEmpty();
+        }
+
+        @Override
+        public boolean isDurable(LiveStream stream) {
+            return young.hasForGood(stream.id(), copied());
+        }
+
+        @Override
+        public Position watermark(LiveStream stream) {
+            return archive(stream.id()).watermark();
+        }
+
+        @Override
+        public void forget(LiveStream stream) {
+            store.forget(stream);
+        }
+    }
+
+    // ---- stop
+
+    @Override
+    public void endFolds() {
+        fold.end();
+    }
+
+    @Override
+    public Future<?> foldRemaining(long timeoutMs) {
+        LastFold last = new LastFold(ground, streams().view(), fold, store);
+        return last.quiet()
+                .compose(quiet -> foldLast(last, timeoutMs))
+                // In a Redis that has gone back, closed streams only seem to have nothing left.
+                .compose(all -> all
+                        ? ground.ids().isRedisOlder().map(older -> !older).otherwise(false)
+                        : Future.succeededFuture(false))
+                .onSuccess(all -> stopsInOrder = all && hasRun);
+    }
+
+    @Override
+    public Future<?> close() {
+        return ground.vertx().executeBlocking(Executors.callable(() -> {
+            ground.found().archive().end();
+            if (stopsInOrder) {
+                ground.ids().writeStop(streams().view());
+            }
+        }));
+    }
+}

@@ -1,0 +1,210 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.ArchiveAppender;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.FoldMetrics;
+import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.IdleStreams;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.LifetimeRound;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.TierWait;
+import dev.tidemark.shard.interim.Interim;
+import dev.tidemark.shard.interim.InterimLimits;
+import dev.tidemark.stream.AdoptedKeyState;
+import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.Folds;
+import dev.tidemark.stream.LiveStream;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The storage of an interim owner, which knows only the end of each archive. It folds, uploads and trims nothing, and
+ * can save nothing at a stop. If Redis has lost events, the fence of their stripe shows that to the next owner.
+ */
+public final class InterimStorage implements Storage {
+    /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
+    private static final long HAND_OVER_MS = 1_000;
+
+    private final Dependencies ground;
+    private final Interim interim;
+    private final TierWait wait;
+    private final RedisRecords records;
+    private final RegistryResync retelling;
+
+    /** Null until {@link #attach}. */
+    private volatile @Nullable StreamDirectory streams;
+
+    public InterimStorage(Dependencies ground, Interim interim) {
+        this.ground = ground;
+        this.interim = interim;
+        wait = new TierWait(ground.vertx());
+        Supplier<StreamDirectory> attached = () -> Objects.requireNonNull(streams);
+        // The next owner finds the tombstones in Redis, and removes their streams from the tier.
+        records = new RedisRecords(
+                ground,
+                interim,
+                attached,
+                (record, removal) -> removal,
+                stream -> ground.liveLog()
+                        .tombstones()
+                        .map(all -> all.stream()
+                                .anyMatch(text ->
+                                        text.contains(stream.generation().toString()))));
+        interim.table.tombstones().forEach(records::inherit);
+        retelling = new RegistryResync(ground, records, attached);
+    }
+
+    @Override
+    public ArchivedState archived() {
+        return interim;
+    }
+
+    @Override
+    public RecordStore records() {
+        return records;
+    }
+
+    @Override
+    public AdoptedKeyState.Store keyNotes() {
+        return new NoDisk();
+    }
+
+    @Override
+    public Folds folds() {
+        return new NoDisk();
+    }
+
+    @Override
+    public FoldMetrics foldMetrics() {
+        return new FoldMetrics();
+    }
+
+    @Override
+    public ArchiveAppender archive(StreamId stream) {
+        throw InterimLimits.needsTier(stream.name());
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return interim.archive(stream);
+    }
+
+    @Override
+    public Workers tierWorkers(Workers near) {
+        return wait;
+    }
+
+    @Override
+    public Optional<TierWait> tierWait() {
+        return Optional.of(wait);
+    }
+
+    @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        this.streams = streams;
+        interim.table.awake().forEach(record -> streams.found(catalog.entryFor(record)));
+        StreamKeys keys =
+                new StreamKeys(ground.liveLog(), stream -> Future.succeededFuture(), stream -> StreamKeys.Left.ENTRIES);
+        var unused = IdleStreams.of(streams, interim.table, keys, ground.ids().ids);
+    }
+
+    @Override
+    public Future<Void> deploy(Consumer<String> deployed) {
+        return Future.succeededFuture();
+    }
+
+    /** Does nothing: streams that wake stay awake. */
+    @Override
+    public Runnable startIdling(LifetimeRound lives, EventLoop loop) {
+        return () -> {};
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        ground.work().repeatQuietly("the records of streams can't be written", retelling::ifRedisHasChanged);
+    }
+
+    @Override
+    public Future<Void> awaitDurable(LiveStream stream, Position through) {
+        return awaitAllDurable(stream).mapEmpty();
+    }
+
+    @Override
+    public Future<Position> awaitAllDurable(LiveStream stream) {
+        return ground.keepers().seal(stream).compose(frontier -> needsTier(stream));
+    }
+
+    @Override
+    public Future<Position> foldNow(LiveStream stream) {
+        return needsTier(stream);
+    }
+
+    @Override
+    public Future<Void> beforeHandOver() {
+        return retelling.ifRedisHasChanged().timeout(HAND_OVER_MS, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void endFolds() {}
+
+    @Override
+    public Future<?> foldRemaining(long timeoutMs) {
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<?> close() {
+        return Future.succeededFuture();
+    }
+
+    private static <T> Future<T> needsTier(LiveStream stream) {
+        return Future.failedFuture(InterimLimits.needsTier(stream.name()));
+    }
+
+    private static final class NoDisk implements Folds, AdoptedKeyState.Store {
+        @Override
+        public Future<@Nullable AdoptedKeyState> keyState(LiveStream stream) {
+            return Future.failedFuture(InterimLimits.needsTier(stream.name()));
+        }
+
+        @Override
+        public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
+            return needsTier(stream);
+        }
+
+        /** Never completes, so that retention waits for as long as this owner lasts. */
+        @Override
+        public Future<Position> fold(LiveStream stream) {
+            return Promise.<Position>promise().future();
+        }
+
+        @Override
+        public Future<Position> foldAll(LiveStream stream) {
+            return fold(stream);
+        }
+
+        @Override
+        public Future<Position> prune(LiveStream stream, Position olderThan, long bytesMax) {
+            return Future.succeededFuture(Position.MAX);
+        }
+
+        @Override
+        public FoldStatus status(LiveStream stream) {
+            return FoldStatus.NONE;
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.shared.SharedQueue;
+import dev.tidemark.archive.store.FolderSweep;
+import dev.tidemark.archive.store.StreamArchive;
+import dev.tidemark.erase.ErasureTargets;
+import dev.tidemark.event.Erasure;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.fold.StreamStore;
+import dev.tidemark.livelog.process.AofScrubber;
+import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.KeyedSerializer;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Removes erased events from a shard's files, and from their copies in the tier. */
+final class ShardErasureTargets implements ErasureTargets {
+    private static final long LOOK_MS = 500;
+    private static final long WAIT_MS_MIN = 60_000;
+    private final Storage storage;
+    private final StreamStore store;
+    private final SharedQueue queue;
+    private final Storage.Dependencies ground;
+    private final @Nullable AofScrubber scrubbing;
+    /** Sweeps one folder at a time, because each rewritten file needs space. */
+    private final KeyedSerializer<Boolean> folders;
+    /** Sweeps one stream's segments at a time, so that uploads can run in between. */
+    private final KeyedSerializer<Boolean> segments;
+
+    ShardErasureTargets(
+            Storage storage, Storage.Dependencies ground, StreamStore store, @Nullable AofScrubber scrubbing) {
+        this.storage = storage;
+        this.scrubbing = scrubbing;
+        this.ground = ground;
+        this.store = store;
+        queue = ground.found().young().queue();
+        folders = new KeyedSerializer<>(CallerContext.of(ground.vertx()));
+        segments = new KeyedSerializer<>(CallerContext.of(ground.vertx()));
+    }
+
+    private Future<?> inTier(Function<TierSync, Future<?>> call) {
+        return storage.tier().map(call).orElse(Future.succeededFuture());
+    }
+
+    @Override
+    public Future<?> store(LiveStream stream) {
+        return storage.awaitAllDurable(stream)
+                .compose(folded -> inTier(tier -> tier.keep(stream, folded)))
+                .compose(kept -> storage.folds().foldAll(stream));
+    }
+
+    @Override
+    public Future<?> uploadRecord(LiveStream stream) {
+        return inTier(tier -> tier.uploadRecord(stream));
+    }
+
+    /** Folds, so that Redis is trimmed. Uploads first if trims wait for the tier, and the tier responds. */
+    @Override
+    public Future<?> trim(LiveStream stream) {
+        boolean uploads = storage.tier()
+                .filter(tier -> tier.trimmable() != SafeMark.NOT_NEEDED
+                        && tier.metrics().isReached())
+                .isPresent();
+        return uploads
+                ? store(stream)
+                        .transform(stored -> stored.succeeded()
+                                ? Future.succeededFuture()
+                                : storage.folds().foldAll(stream))
+                : storage.folds().foldAll(stream);
+    }
+
+    @Override
+    public Future<?> rewriteRedisFile() {
+        BooleanSupplier scrubbed = scrubbing == null ? () -> true : scrubbing.erased();
+        return until("Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean()));
+    }
+
+    @Override
+    public boolean knowsSegments() {
+        return storage.tier().map(TierSync::isListed).orElse(true);
+    }
+
+    @Override
+    public boolean hasUnsweptSegment(StreamId stream, Erasure erasure) {
+        return storage.tier().filter(tier -> tier.isUnswept(stream, erasure)).isPresent();
+    }
+
+    @Override
+    public boolean isLeavingQueue(StreamId stream) {
+        return queue.upkeep().isLeaving(stream);
+    }
+
+    @Override
+    public Future<?> sweepQueue() {
+        return !queue.exists()
+                ? Future.succeededFuture()
+                : ground.work()
+                        .onWorker(queue.upkeep()::sweep)
+                        .compose(asked -> until(
+                                "the shared queue isn't compacted",
+                                () -> Future.succeededFuture(queue.upkeep().isSwept())))
+                        .compose(compacted -> inTier(
+                                tier -> until("the tier has old parts of the shared queue", tier::isQueueSwept)));
+    }
+
+    private Future<Void> until(String otherwise, Supplier<Future<Boolean>> holds) {
+        Promise<Void> done = Promise.promise();
+        look(otherwise, holds, Math.max(WAIT_MS_MIN, ground.options().eraseWithinMs() / 8), done);
+        return done.future();
+    }
+
+    private void look(String otherwise, Supplier<Future<Boolean>> holds, long leftMs, Promise<Void> done) {
+        holds.get().otherwise(false).onSuccess(does -> {
+            if (does) {
+                done.complete();
+            } else if (leftMs <= 0 || ground.work().isStopping()) {
+                done.fail(otherwise);
+            } else {
+                ground.vertx().setTimer(LOOK_MS, timer -> look(otherwise, holds, leftMs - LOOK_MS, done));
+            }
+        });
+    }
+
+    @Override
+    public Future<?> sweepFolder(LiveStream stream, Erasure erasure) {
+        return afterPruning(stream, erasure, () -> folders.run(true, () -> rewriteFiles(stream.id(), erasure)));
+    }
+
+    @Override
+    public Future<?> sweepSegments(LiveStream stream, Erasure erasure) {
+        return inTier(tier ->
+                afterPruning(stream, erasure, () -> segments.run(true, () -> tier.sweep(stream, erasure))));
+    }
+
+    /** Prunes wholly erased files before a sweep, so that neither they nor their segments are rewritten. */
+    private Future<?> afterPruning(LiveStream stream, Erasure erasure, Supplier<Future<?>> sweep) {
+        if (!store.hasFolder(stream.id())) {
+            return Future.succeededFuture();
+        }
+        Future<?> pruned = erasure.through().equals(Position.ZERO)
+                ? Future.succeededFuture()
+                : storage.folds().prune(stream, erasure.through().next(), Long.MAX_VALUE);
+        return pruned.transform(tried -> sweep.get());
+    }
+
+    private Future<Void> rewriteFiles(StreamId stream, Erasure erasure) {
+        FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
+        Promise<Void> done = Promise.promise();
+        goOn(stream, sweep, FolderSweep.Next.STEP, done);
+        return done.future()
+                .eventually(() -> onWorker(() -> {
+                    sweep.close();
+                    return sweep;
+                }))
+                .compose(closed -> onWorker(sweep::trouble))
+                .compose(trouble -> trouble.isEmpty() ? Future.succeededFuture() : Future.failedFuture(trouble));
+    }
+
+    private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
+        if (next == FolderSweep.Next.CLOSE) {
+            done.complete();
+        } else if (ground.work().isStopping()) {
+            done.fail("the server is stopping");
+        } else {
+            (next == FolderSweep.Next.SWAP ? store.betweenFolds(stream, sweep::swap) : onWorker(sweep::step))
+                    .onComplete(then -> goOn(stream, sweep, then, done), done::fail);
+        }
+    }
+
+    private <T> Future<T> onWorker(Callable<T> work) {
+        Future<T> run = ground.vertx().executeBlocking(work, false);
+        var unused = ground.work().awaited(run);
+        return run;
+    }
+}

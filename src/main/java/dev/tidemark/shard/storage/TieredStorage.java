@@ -1,0 +1,378 @@
+package dev.tidemark.shard.storage;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.store.Pruning;
+import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.keeper.StreamVisits;
+import dev.tidemark.read.audit.Audits;
+import dev.tidemark.retention.RetentionVerticle;
+import dev.tidemark.retention.TierRules;
+import dev.tidemark.runtime.RemovalLog;
+import dev.tidemark.runtime.Workers;
+import dev.tidemark.shard.BackgroundWork;
+import dev.tidemark.stream.LiveStream;
+import dev.tidemark.stream.SafeMark;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.owner.TierUpload;
+import dev.tidemark.tier.owner.UploadedQueue;
+import dev.tidemark.tier.sync.TierStop;
+import dev.tidemark.tier.sync.TierSync;
+import io.vertx.core.Future;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The storage of a single server that copies its archives to a tier. The disk stays authoritative, so the tier may be
+ * unreachable.
+ */
+public class TieredStorage extends DiskStorage {
+    /** Longest wait of a start for its first listing of the tier. */
+    public static final long FIRST_LOOK_MS = 5_000;
+
+    final TierSync tier;
+    final TierStop stop;
+    private final TierRules rules;
+
+    /**
+     * The newest format of the journals' records. No other record can need a format above {@code StoredFormat.STREAMS}.
+     */
+    private final AtomicInteger recordsFormat = new AtomicInteger(1);
+
+    /** Null until the streams are attached. */
+    private volatile @Nullable StreamVisits visits;
+
+    /** Young streams whose trims wait for the next upload of the shared queue. Guarded by itself. */
+    private final Set<KeeperStream> uncopied = new LinkedHashSet<>();
+
+    public TieredStorage(Dependencies ground) {
+        super(ground);
+        TierSync.Options options = Objects.requireNonNull(ground.options().tier());
+        ObjectStore store = ground.machine().store(options.url());
+        tier = new TierSync(
+                ground.vertx(),
+                options,
+                store,
+                ground.found().data(),
+                ground.found().tierOwner(),
+                ground.options().shards(),
+                new ForUploads(),
+                ground.clock());
+        stop = tier.newStop();
+        ground.found().young().own().stream()
+                .findFirst()
+                .ifPresent(
+                        queue -> young.queue().inTier().copiedTo(new UploadedQueue(store, queue.id(), ground.clock())));
+        rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.removableLocally(), options.localMaxAgeMs());
+    }
+
+    // ---- the rules that a cluster changes
+
+    /** Called after an upload that trims wait for. */
+    void uploaded(KeeperStream stream) {
+        mayTrim(stream);
+    }
+
+    /** Drops a tombstone, once the tier has nothing of its stream any more. */
+    Future<Void> dropTombstone(StreamId stream) {
+        return folders.dropTombstone(stream);
+    }
+
+    // ---- in addition to the disk
+
+    @Override
+    public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
+        super.attach(catalog, streams, retention);
+        StreamVisits ofUploads =
+                new StreamVisits(streams.view(), ground.machine().visitsMax());
+        visits = ofUploads;
+        streams.watchStorage(ofUploads::changed);
+        streams.watchStorage(stream -> {
+            if (stream.name().isJournal()) {
+                recordsFormat.accumulateAndGet(stream.record().storedFormat(), Math::max);
+            }
+        });
+        if (young.isPossible()
+                && Objects.requireNonNull(ground.options().tier()).required()) {
+            streams.watchStorage(this::awaitCopy);
+        }
+    }
+
+    /**
+     * Remembers a young stream until the shared queue's upload covers it. The upload may end before its fold is
+     * reported, so the copy is checked after the stream is added.
+     */
+    private void awaitCopy(KeeperStream stream) {
+        if (young.queue().catalog().has(stream.id())) {
+            synchronized (uncopied) {
+                uncopied.add(stream);
+            }
+            if (forgetIfCopied(stream) && stream.snapshot(0).isOpen()) {
+                uploaded(stream);
+            }
+        } else if (stream.isDeleted()) {
+            var unused = forgetIfCopied(stream);
+        }
+    }
+
+    /** Forgets a stream that waits for no further upload of the shared queue. False if it waits, or was forgotten. */
+    private boolean forgetIfCopied(KeeperStream stream) {
+        synchronized (uncopied) {
+            return (!young.queue().catalog().has(stream.id()) || young.isCopied(stream.id(), copied()))
+                    && uncopied.remove(stream);
+        }
+    }
+
+    private void queueUploaded() {
+        List<KeeperStream> waiting;
+        synchronized (uncopied) {
+            waiting = List.copyOf(uncopied);
+        }
+        for (KeeperStream stream : waiting) {
+            var unused = forgetIfCopied(stream);
+            if (!stream.isIdle() && !stream.isDeleted()) {
+                uploaded(stream);
+            }
+        }
+    }
+
+    final void mayTrim(LiveStream stream) {
+        fold.copySeam(stream);
+        retention().copied(stream);
+    }
+
+    @Override
+    public RecordStore records() {
+        return new TierTombstoneRecords(store, tier);
+    }
+
+    @Override
+    public TierRules rules() {
+        return rules;
+    }
+
+    @Override
+    SafeMark copied() {
+        return tier.trimmable();
+    }
+
+    @Override
+    SafeMark prunable() {
+        return tier.prunable();
+    }
+
+    @Override
+    boolean tierHas(StreamId folder, Position through) {
+        return tier.has(folder, through);
+    }
+
+    @Override
+    ArchiveReader withTier(LiveStream stream, ArchiveReader folder) {
+        return tier.over(folder, stream, SafeMark.NOT_NEEDED);
+    }
+
+    /** Keeps the tombstone until the stream is removed from the tier, so that the next start can finish that. */
+    @Override
+    void settleTombstone(StreamId stream, int stripes) {
+        tier.purgeLater(stream, stripes);
+    }
+
+    @Override
+    public ArchiveReader reader(LiveStream stream) {
+        return tier.over(archive(stream.id()), stream, SafeMark.NOT_NEEDED);
+    }
+
+    @Override
+    public Workers tierWorkers(Workers near) {
+        return tier.reads;
+    }
+
+    @Override
+    public Optional<TierSync> tier() {
+        return Optional.of(tier);
+    }
+
+    /** Waits for the tier only briefly; clients are served even if it doesn't respond. */
+    @Override
+    public Future<?> firstListing() {
+        tier.tryStoreWithBeats();
+        return Future.any(tier.upload(), ground.vertx().timer(FIRST_LOOK_MS));
+    }
+
+    @Override
+    public void beginWork(Audits audits) {
+        BackgroundWork work = ground.work();
+        work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(tier.beat()));
+        super.beginWork(audits);
+    }
+
+    @Override
+    public void endUploads() {
+        tier.end();
+    }
+
+    @Override
+    Future<Boolean> foldLast(LastFold last, long timeoutMs) {
+        Future<Boolean> folded = last.ofAllStreams(timeoutMs);
+        // Wait for moves, idling and compactions in progress: they still write, and the marker of a clean stop needs
+        // that in the tier.
+        Future<?> written = folded.transform(ended -> ground.work().ended());
+        return stop.copyRest(written, timeoutMs).transform(copied -> folded);
+    }
+
+    @Override
+    public Future<?> close() {
+        return super.close()
+                .compose(written -> stop.leaveMark(ground.found().data().reservation()));
+    }
+
+    @Override
+    public boolean hasLeftMark() {
+        return stop.hasLeftMark();
+    }
+
+    private final class ForUploads implements TierSync.Ports {
+        @Override
+        public Collection<? extends LiveStream> streams() {
+            return TieredStorage.this.streams().view();
+        }
+
+        @Override
+        public int recordsFormat() {
+            return recordsFormat.get();
+        }
+
+        @Override
+        public void pruned(StreamId stream, long bytes) {
+            ground.removals().add(RemovalLog.Kind.PRUNED_IN_TIER, stream.name(), bytes);
+        }
+
+        @Override
+        public Collection<? extends LiveStream> visit() {
+            return Objects.requireNonNull(visits).next();
+        }
+
+        @Override
+        public List<TierUpload.Source> sources(LiveStream stream) {
+            StreamId id = stream.id();
+            List<TierUpload.Source> sources = new ArrayList<>();
+            boolean isYoung = young.queue().catalog().has(id);
+            if (!isYoung || young.queue().catalog().hasFolder(id)) {
+                sources.add(new TierUpload.Source(
+                        id,
+                        stream.settings(),
+                        () -> store.folder(id),
+                        ((KeeperStream) stream).record().revision(),
+                        stream.archiveCut().segments(),
+                        Position.ZERO,
+                        stream.prunableThrough(),
+                        stream.erasure().through()));
+            }
+            if (isYoung) {
+                young.source().ifPresent(sources::add);
+            }
+            return sources;
+        }
+
+        @Override
+        public Map<StreamId, ArchiveCount> idleFolders() {
+            Map<StreamId, ArchiveCount> bases = young.queue().catalog().bases();
+            bases.keySet().removeIf(stream -> TieredStorage.this.streams().isAwake(stream.name()));
+            return bases;
+        }
+
+        @Override
+        public boolean isPruned(StreamId folder) {
+            Path path = Archive.folderOf(ground.found().data().archive(), folder);
+            return !Pruning.readMarker(path).last.equals(Position.ZERO);
+        }
+
+        @Override
+        public @Nullable LiveStream wake(StreamId stream) {
+            return young.idle().wake(stream);
+        }
+
+        @Override
+        public void buryInQueue(StreamId stream) {
+            young.queue().changes().finishBurying(stream);
+        }
+
+        @Override
+        public Optional<TierUpload.Source> sharedQueue() {
+            return young.source();
+        }
+
+        @Override
+        public boolean continuesQueue() {
+            return young.queue().inTier().continuesCopy();
+        }
+
+        @Override
+        public long earlierIdsBelowMs() {
+            return ground.ids().ids.startMs();
+        }
+
+        @Override
+        public SafeMark withYoung(SafeMark ofSources) {
+            return young.withYoung(ofSources, TieredStorage.this::tierHas);
+        }
+
+        @Override
+        public void copied(StreamId id) {
+            if (id.name().isShared()) {
+                queueUploaded();
+                return;
+            }
+            KeeperStream stream = TieredStorage.this.streams().find(id);
+            if (stream != null) {
+                uploaded(stream);
+            }
+        }
+
+        @Override
+        public Future<Void> forget(StreamId stream, int stripes) {
+            return ground.liveLog()
+                    .delete(stream, stripes)
+                    .compose(gone -> Future.fromCompletionStage(
+                            young.queue().changes().remove(stream),
+                            ground.vertx().getOrCreateContext()))
+                    .compose(removed -> dropTombstone(stream));
+        }
+
+        @Override
+        public boolean redisIsShort() {
+            return ground.pressure().isOn() || ground.liveLog().replicas().areMissing();
+        }
+
+        @Override
+        public boolean isDiskFailing() {
+            return !ground.disk().failure().isEmpty();
+        }
+
+        @Override
+        public boolean wasAllFolded() {
+            return ground.ids().ids.isAllFolded();
+        }
+
+        @Override
+        public boolean hasAllAcknowledged(LiveStream stream) {
+            return LastFold.hasAll(
+                    stream, archive(stream.id()).count(), ground.ids().ids.acknowledged());
+        }
+    }
+}

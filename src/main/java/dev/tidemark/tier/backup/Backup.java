@@ -1,0 +1,440 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.CopiedGaps;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.tier.DeletedNames;
+import dev.tidemark.tier.DirectoryStore;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.MemberStore;
+import dev.tidemark.tier.NameList;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentBlocks;
+import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open backup, to which a run adds records and segments. The caller fetches these from a running server. Stored
+ * objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write to a backup
+ * at a time. Calls block; one thread.
+ */
+public final class Backup {
+    private final ObjectStore store;
+    private final Map<String, Known> streams = new TreeMap<>();
+
+    /** Messages about the holes that this run has found, including those in members. */
+    private final Set<String> holes = new LinkedHashSet<>();
+
+    private final Consumer<String> onHole;
+
+    /** The folders of spread streams' members that were opened, by member number. */
+    private final Map<Integer, Backup> members = new TreeMap<>();
+
+    /** The backup's journals whose streams the server still has, by the journal's name. */
+    private final Map<StreamName, List<StreamRecord>> journals = new HashMap<>();
+
+    /** The streams and journals that this run has marked as deleted. */
+    private final List<StreamRecord> buried = new ArrayList<>();
+
+    /** The streams in whose new events this run has found a gap, including gaps in members. */
+    private final Set<StreamName> withGaps;
+
+    /** True if the backup is known to have the {@link FormatMark} for blocks. */
+    private boolean isMarked;
+
+    /** The state of one stream in the backup. */
+    private static final class Known {
+        /** The newest record; null if there is none. */
+        private ObjectStore.@Nullable Stored record;
+
+        private long records;
+        private Position through = Position.ZERO;
+        /** The erasure horizon in the record that this run has fetched. */
+        private Position erased = Position.ZERO;
+    }
+
+    private Backup(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps) {
+        this.withGaps = withGaps;
+        this.onHole = onHole;
+        this.store = store;
+    }
+
+    /** Opens a backup by listing its objects. An empty store is a new backup. */
+    public static Backup open(ObjectStore store) throws IOException {
+        return open(store, hole -> {});
+    }
+
+    /**
+     * Opens a backup, and reports holes as they are found.
+     *
+     * @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it
+     */
+    static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
+        return open(store, onHole, new TreeSet<>());
+    }
+
+    private static Backup open(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps)
+            throws IOException {
+        Backup backup = new Backup(store, onHole, withGaps);
+        for (ObjectStore.Stored object : FormatMark.checked(store.list(StreamObjects.ROOT))) {
+            StreamObjects owner = StreamObjects.owning(object.name());
+            StreamObjects.Range range = StreamObjects.Range.of(object.name());
+            if (owner == null) {
+                continue;
+            }
+            Known known = backup.streams.computeIfAbsent(owner.folder(), folder -> new Known());
+            if (range != null) {
+                known.through = Position.max(known.through, range.through());
+            } else if (StreamObjects.isRecord(object.name())) {
+                known.record = object;
+                known.records++;
+            }
+        }
+        return backup;
+    }
+
+    /**
+     * Takes the list of the server's streams. The backup's other streams and their journals are marked as deleted, so
+     * that a restore leaves them out. Their events stay.
+     *
+     * @throws IOException if the server has none of the backup's streams: then this is the backup of another server
+     */
+    public void streams(Set<StreamId> there) throws IOException {
+        Set<String> gone = new HashSet<>(streams.keySet());
+        there.forEach(stream -> gone.remove(StreamObjects.of(stream).folder()));
+        List<StreamRecord> records = new ArrayList<>();
+        for (String folder : gone) {
+            ObjectStore.Stored record = known(new StreamObjects(folder)).record;
+            if (record != null) {
+                records.add(RecordText.parse(StreamObjects.text(store, record)));
+            }
+        }
+        long count = gone.size()
+                - records.stream()
+                        .filter(record -> record.id().name().isJournal()
+                                || record.settings().containsKey(Setting.EXPIRE_AFTER)
+                                || record.settings().containsKey(Setting.EXPIRE_AT))
+                        .count();
+        if (count > 0 && gone.size() == streams.size()) {
+            throw new IOException("the server has none of the " + count
+                    + " streams in this backup: it is the backup of another server, or this one has lost its data");
+        }
+        Set<StreamName> names = there.stream().map(StreamId::name).collect(Collectors.toSet());
+        for (StreamRecord record : records) {
+            StreamName name = record.id().name();
+            if (name.isJournal() && names.contains(name.owner())) {
+                journals.computeIfAbsent(name, first -> new ArrayList<>()).add(record);
+            } else {
+                storeTombstone(record);
+            }
+        }
+        // The old events of a recreated adopted key aren't deleted: they keep their generation under another name.
+        Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
+        buried.removeIf(record -> present.contains(record.id().generation()));
+    }
+
+    /**
+     * Takes the current journal of one of the server's {@link #streams}. Other journals of that name are marked as
+     * deleted.
+     *
+     * @param name name of a journal of groups or of checkpoints; a stream's own name means its journal of groups
+     * @param present null if the stream has none
+     */
+    public void journal(StreamName name, @Nullable StreamId present) throws IOException {
+        for (StreamRecord record : journals.getOrDefault(name.isJournal() ? name : name.journal(), List.of())) {
+            if (!record.id().equals(present)) {
+                storeTombstone(record);
+            }
+        }
+    }
+
+    private void storeTombstone(StreamRecord record) throws IOException {
+        if (!record.deleted()) {
+            StreamObjects objects = StreamObjects.of(record.id());
+            add(known(objects), objects, RecordText.file(record.tombstone()));
+            buried.add(record);
+        }
+    }
+
+    private Known known(StreamObjects objects) {
+        return streams.computeIfAbsent(objects.folder(), folder -> new Known());
+    }
+
+    /** The stream that a record belongs to. */
+    public static StreamId idIn(String record) throws IOException {
+        return RecordText.parse(record).id();
+    }
+
+    /** Stores a stream's record, the content of its {@code stream.json}, unless the backup's newest record is equal. */
+    public void record(StreamId stream, String record) throws IOException {
+        StreamRecord parsed = RecordText.parse(record);
+        if (!parsed.id().equals(stream)) {
+            throw new IOException("this isn't the record of " + stream + ": it was just made anew");
+        }
+        Known known = known(StreamObjects.of(stream));
+        known.erased = parsed.erasure().through();
+        if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
+            add(known, StreamObjects.of(stream), record);
+            if (parsed.losses().stream().anyMatch(loss -> loss.through().isAfter(known.through))) {
+                withGaps.add(stream.name());
+            }
+        }
+    }
+
+    /**
+     * The folder of this backup for member {@code index} of all spread streams. It stores each member like a stream.
+     */
+    public Backup member(int index) throws IOException {
+        Backup member = members.get(index);
+        if (member == null) {
+            member = open(new MemberStore(store, index), hole -> report("member " + index + " of " + hole), withGaps);
+            members.put(index, member);
+        }
+        return member;
+    }
+
+    /** Stores the record of a spread stream as a whole. Call this before anything is added to its members. */
+    public void spreadRecord(StreamId stream, String ofHead) throws IOException {
+        StreamRecord head = RecordText.parse(ofHead);
+        record(
+                stream,
+                RecordText.file(new StreamRecord(
+                        head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
+    }
+
+    /**
+     * Handles a spread stream that was deleted during this run. If the backup has no cut of it yet, the stream is
+     * marked as deleted, because a restore would otherwise report damage.
+     */
+    void spreadIsGone(StreamId stream) throws IOException {
+        ObjectStore.Stored record = known(StreamObjects.of(stream)).record;
+        if (record != null && BackupCut.newest(store, stream) == null) {
+            storeTombstone(RecordText.parse(StreamObjects.text(store, record)));
+        }
+    }
+
+    /**
+     * Records that the backup has every member of a spread stream up to a cut. A cut below the stored one is ignored.
+     */
+    public void cut(StreamId stream, BackupCut cut) throws IOException {
+        BackupCut before = BackupCut.newest(store, stream);
+        if (before == null || !before.through().isAfter(cut.through())) {
+            cut.store(store, stream);
+        }
+    }
+
+    private void add(Known known, StreamObjects objects, String record) throws IOException {
+        String name = objects.record(StreamObjects.EPOCH, known.records);
+        Path file = Files.createTempFile("tidemark", ".json");
+        try {
+            FormatMark.admit(store, FormatMark.neededFor(record), file);
+            Files.writeString(file, record);
+            store.put(name, file);
+            known.record = new ObjectStore.Stored(name, Files.size(file));
+        } finally {
+            // If the format marker couldn't be stored, that attempt has removed the file already.
+            Files.deleteIfExists(file);
+        }
+        known.records++;
+    }
+
+    /** The last event of a stream that the backup has; {@link Position#ZERO} if there is none. */
+    public Position through(StreamId stream) {
+        return known(StreamObjects.of(stream)).through;
+    }
+
+    /**
+     * Stores a segment that follows {@link #through}, after every byte of it was checked.
+     *
+     * @param segment as the server packed it
+     * @return number of bytes; 0 if the server had nothing more
+     * @throws IOException if the segment is damaged or was cut short, or has another history; then nothing is stored
+     */
+    public long add(StreamId stream, InputStream segment) throws IOException {
+        return add(stream, segment, () -> {});
+    }
+
+    /** An action on a backup. */
+    public interface Step {
+        void run() throws IOException;
+    }
+
+    /** Like {@link #add(StreamId, InputStream)}, and runs a step after the checks and before the segment is stored. */
+    public long add(StreamId stream, InputStream segment, Step beforeStoring) throws IOException {
+        Path file = Files.createTempFile("tidemark", ".seg");
+        try {
+            long bytes = Files.copy(segment, file, StandardCopyOption.REPLACE_EXISTING);
+            if (bytes > 0) {
+                Known known = known(StreamObjects.of(stream));
+                CopiedGaps gaps = new CopiedGaps();
+                Segment checked = checked(file, bytes, gaps);
+                Position through = checked.through();
+                if (!through.isAfter(known.through)) {
+                    throw new IOException("the segment ends at " + through + ", and the backup at " + known.through);
+                }
+                checkContinues(stream, checked, file);
+                beforeStoring.run();
+                noteHole(stream, known, checked);
+                if (gaps.through().isAfter(Position.max(known.through, known.erased))) {
+                    withGaps.add(stream.name());
+                }
+                store.put(
+                        StreamObjects.of(stream)
+                                .segment(new StreamObjects.Range(known.through, through, StreamObjects.EPOCH)),
+                        file);
+                known.through = through;
+            }
+            return bytes;
+        } finally {
+            Files.delete(file);
+        }
+    }
+
+    /**
+     * Checks that the server's archive reaches at least as far as the backup.
+     *
+     * @throws IOException if the server's archive ends before the backup does
+     */
+    public void checkEnd(StreamId stream, Position watermark) throws IOException {
+        if (watermark.isBefore(through(stream))) {
+            throw divergedHistory(stream);
+        }
+    }
+
+    /**
+     * Called when the server has no further segment. Remembers a gap if the server's watermark lies beyond the backup's
+     * end.
+     */
+    void endsAt(StreamId stream, Position watermark) {
+        Known known = known(StreamObjects.of(stream));
+        if (watermark.isAfter(Position.max(known.through, known.erased))) {
+            withGaps.add(stream.name());
+        }
+    }
+
+    /**
+     * Checks that an overlapping segment has the backup's history: it must contain the backup's last event, or damage
+     * at that position. Segments that the server takes from its tier may overlap.
+     */
+    private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
+        Position end = through(stream);
+        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        if (start == null || !start.after().isBefore(end)) {
+            return;
+        }
+        SegmentChain.Part only = new SegmentChain.Part(
+                new ObjectStore.Stored(next.name(), Files.size(file)),
+                new StreamObjects.Range(start.after(), next.through(), StreamObjects.EPOCH));
+        SegmentBlocks blocks = new SegmentBlocks(
+                SegmentChain.EMPTY.with(only), new SegmentCache(new DirectoryStore(Disk.directoryOf(file)), 0));
+        ArchivePage there = new CopiedPages(blocks, stream.generation(), -1, next.through())
+                .read(end.previous(), end, 1, Integer.MAX_VALUE, null);
+        if (there.events().count() == 0 && there.gaps().stream().noneMatch(gap -> gap.reason() == Gap.Reason.DAMAGED)) {
+            throw divergedHistory(stream);
+        }
+    }
+
+    private IOException divergedHistory(StreamId stream) {
+        return new IOException("the server's history differs from the backup's: the server lacks "
+                + Restore.shown(stream, through(stream))
+                + ", as after a start from an older copy. Keep this backup for its events, and back up to a new place");
+    }
+
+    /** Reads a segment from its first byte to its last, and marks the backup with the format that the segment needs. */
+    private Segment checked(Path file, long bytes, CopiedGaps gaps) throws IOException {
+        String name = String.valueOf(file.getFileName());
+        Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
+        AtomicBoolean hasBlocks = new AtomicBoolean();
+        segment.each(0, excerpts -> {
+            hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts));
+            gaps.take(excerpts);
+        });
+        if (hasBlocks.get()) {
+            Path scratch = Files.createTempFile("tidemark", ".json");
+            try {
+                FormatMark.admit(
+                        store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
+                isMarked = true;
+            } finally {
+                Files.deleteIfExists(scratch);
+            }
+        }
+        return segment;
+    }
+
+    /**
+     * Reports a hole if a segment begins after the backup's end. Erased events are no loss. Nor is a hole in a journal,
+     * which is pruned only where a snapshot covers it; the journal's earlier segments are then marked as pruned too.
+     */
+    private void noteHole(StreamId stream, Known known, Segment next) throws IOException {
+        Position end = known.through;
+        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        if (start == null || end.equals(Position.ZERO) || !start.after().isAfter(end)) {
+            return;
+        }
+        if (stream.name().isJournal()) {
+            store.putText(StreamObjects.of(stream).pruned(end), "{}\n", Files.createTempFile("tidemark", ".json"));
+        } else if (start.after().isAfter(known.erased)) {
+            report(stream.name() + " isn't complete: the server no longer has the events between "
+                    + Restore.shown(stream, Position.max(end, known.erased)) + " and "
+                    + Restore.shown(stream, start.after()));
+        }
+    }
+
+    private void report(String hole) {
+        if (holes.add(hole)) {
+            onHole.accept(hole);
+        }
+    }
+
+    /** A message for each added segment that doesn't continue the one before. */
+    public List<String> holes() {
+        return List.copyOf(holes);
+    }
+
+    /** Warnings for the operator about this run: deleted streams, and streams with gaps. They don't fail the run. */
+    List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        DeletedNames.of(buried)
+                .ifPresent(names -> warnings.add(
+                        "streams that were deleted since the last backup, and that a restore leaves out without --with-deleted: "
+                                + names));
+        NameList names = new NameList();
+        withGaps.forEach(name -> names.add(name.toString()));
+        if (!names.isEmpty()) {
+            warnings.add("streams with damaged or lost events, for which the backup has a gap: " + names);
+        }
+        return warnings;
+    }
+}

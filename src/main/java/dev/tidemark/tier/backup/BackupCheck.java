@@ -1,0 +1,266 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.archive.ArchiveCopy;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchivePage;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.backup.Restore.BackedUpStream;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentBlocks;
+import dev.tidemark.tier.segment.SegmentCache;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentChain.Part;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** Checks a backup or a tier: reads all events, as readers would, and compares their number with the archive's own count. Writes nothing. Blocks. */
+public final class BackupCheck {
+    private static final long CACHE_BYTES = 8 << 20;
+    private static final int PAGE_EVENTS = 10_000;
+    private static final int PAGE_BYTES = 4 << 20;
+
+    private final ObjectStore store;
+
+    /**
+     * The result of checking one stream.
+     *
+     * @param member its number if this is only one member of a spread stream, as in the folder of a shard; otherwise -1
+     * @param first id of the first event; {@link Position#ZERO} if there is none
+     * @param last id of the last event
+     * @param damage a message for each finding
+     */
+    public record Checked(
+            StreamId stream,
+            int member,
+            int segments,
+            long bytes,
+            long events,
+            Position first,
+            Position last,
+            List<String> damage) {
+        public Checked {
+            damage = List.copyOf(damage);
+        }
+    }
+
+    public BackupCheck(ObjectStore store) {
+        this.store = store;
+    }
+
+    /**
+     * Checks all streams that weren't deleted, or only one. A journal is reported after its stream.
+     *
+     * @param only name of the one stream to check; null for all. If no stream has that name, the shared queue is
+     *     checked
+     * @return number of streams, without journals
+     * @throws IOException if the store can't be read
+     */
+    public int run(@Nullable String only, Consumer<Checked> report) throws IOException {
+        List<BackedUpStream> streams = new ArrayList<>(new Restore(store, restored -> {})
+                .streams(TierListing.of(store), UnaryOperator.identity(), record -> Long.MAX_VALUE));
+        if (only != null) {
+            boolean mayBeYoung = streams.stream()
+                    .noneMatch(stream -> stream.record().id().name().value().equals(only));
+            streams.removeIf(stream -> {
+                StreamName name = stream.record().id().name();
+                return !name.owner().value().equals(only) && !(mayBeYoung && name.equals(StreamName.SHARED_QUEUE));
+            });
+        }
+        streams.sort(Comparator.comparing(stream -> stream.record().id().name(), StreamName.BY_OWNER));
+        for (BackedUpStream stream : streams) {
+            report.accept(
+                    BackupMembers.isWhole(stream.record())
+                            ? checkMembers(stream.record())
+                            : check(stream, Position.ZERO, Position.MAX));
+        }
+        return Restore.withoutJournals(streams);
+    }
+
+    /** A message for each folder that has segments but no record. Such segments are neither checked nor restored. */
+    public List<String> unrecorded() throws IOException {
+        Set<String> withSegments = new TreeSet<>();
+        Set<String> recorded = new HashSet<>();
+        for (ObjectStore.Stored object : TierListing.of(store).objects()) {
+            StreamObjects stream = StreamObjects.owning(object.name());
+            if (stream != null) {
+                (StreamObjects.isRecord(object.name()) ? recorded : withSegments).add(stream.folder());
+            }
+        }
+        withSegments.removeAll(recorded);
+        return withSegments.stream()
+                .map(folder -> folder + " is left out, because its record in stream/ is missing")
+                .toList();
+    }
+
+    /** True if the store belongs to a shard of a cluster, which needn't have any stream. */
+    public boolean isOfShard() throws IOException {
+        return TierOwner.wasAppointed(store);
+    }
+
+    /**
+     * A hint to append to the message about a store without streams, if the store is a cluster's tier: the streams are
+     * in the shards' folders. Otherwise empty.
+     */
+    public String hintAtShards() throws IOException {
+        return store.list("shard-0/", "", 1).isEmpty()
+                ? ""
+                : "; this is the tier of a cluster, which has its streams in /shard-0 and so on";
+    }
+
+    private Checked checkMembers(StreamRecord whole) throws IOException {
+        BackupMembers backed = BackupMembers.of(store, whole);
+        List<String> damage = new ArrayList<>(backed.damage());
+        Position begin = begin(backed);
+        List<Checked> all = new ArrayList<>();
+        for (BackupMembers.Member member : backed.members()) {
+            BackedUpStream stream = member.backed();
+            if (stream != null) {
+                Checked checked = new BackupCheck(member.store())
+                        .check(stream, begin, backed.cut().through());
+                checked.damage()
+                        .forEach(what -> damage.add("member " + member.store().member() + ": " + what));
+                all.add(checked);
+            }
+        }
+        return new Checked(
+                whole.id(),
+                -1,
+                all.stream().mapToInt(Checked::segments).sum(),
+                all.stream().mapToLong(Checked::bytes).sum(),
+                all.stream().mapToLong(Checked::events).sum(),
+                all.stream()
+                        .map(Checked::first)
+                        .filter(Position.ZERO::isBefore)
+                        .reduce(Position::min)
+                        .orElse(Position.ZERO),
+                all.stream().map(Checked::last).reduce(Position.ZERO, Position::max),
+                damage);
+    }
+
+    /** The highest position up to which any member was pruned. A restored stream begins there. */
+    private static Position begin(BackupMembers backed) throws IOException {
+        Position begin = Position.ZERO;
+        for (BackupMembers.Member member : backed.members()) {
+            BackedUpStream stream = member.backed();
+            CopiedPages.Start start = stream == null || stream.segments().isEmpty()
+                    ? null
+                    : Restore.start(member.store(), stream.segments().first());
+            begin = start == null ? begin : Position.max(begin, start.after());
+        }
+        return begin;
+    }
+
+    /** Checks all events. The result counts those with {@code begin < id <= cut}. */
+    private Checked check(BackedUpStream stream, Position begin, Position cut) throws IOException {
+        Membership membership = stream.record().membership();
+        int member = membership == null ? -1 : membership.index();
+        StreamId id = stream.record().id();
+        SegmentChain segments = stream.segments();
+        if (segments.isEmpty()) {
+            return new Checked(id, member, 0, 0, 0, Position.ZERO, Position.ZERO, List.of());
+        }
+        List<String> damage = new ArrayList<>(holes(stream));
+        SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
+        CopiedPages pages = new CopiedPages(blocks, id.generation(), -1, segments.through());
+        CopiedPages.Start start = Restore.start(store, segments.first());
+        long events = 0;
+        long counted = 0;
+        Position first = Position.ZERO;
+        // Events before the first segment's start were pruned, and aren't missing.
+        Position at = start == null ? Position.ZERO : start.after();
+        Position last = at;
+        boolean more = true;
+        try {
+            while (more) {
+                ArchivePage page = pages.read(at, Position.MAX, PAGE_EVENTS, PAGE_BYTES, null);
+                damage.addAll(unreadable(id, page));
+                Chunk read = page.events();
+                for (int i = 0; i < read.count() && !read.position(i).isAfter(cut); i++) {
+                    if (read.position(i).isAfter(begin)) {
+                        last = read.position(i);
+                        first = counted++ == 0 ? last : first;
+                    }
+                }
+                at = read.count() > 0 ? read.last() : at;
+                events += page.events().count();
+                more = page.more() && page.events().count() > 0;
+            }
+        } catch (ArchiveException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        damage.addAll(miscounted(segments, start, events));
+        return new Checked(id, member, segments.parts().size(), segments.bytes(), counted, first, last, damage);
+    }
+
+    private static List<String> unreadable(StreamId id, ArchivePage page) {
+        return page.gaps().stream()
+                .filter(gap -> gap.reason() == Gap.Reason.DAMAGED)
+                .map(gap -> "events between " + Restore.shown(id, gap.from()) + " and " + Restore.shown(id, gap.to())
+                        + " can't be read")
+                .toList();
+    }
+
+    private List<String> miscounted(SegmentChain segments, CopiedPages.@Nullable Start start, long events)
+            throws IOException {
+        long before = start == null ? 0 : start.eventsBefore();
+        long missing = start == null ? 0 : archived(segments, events + before) - before - events;
+        // The copy may have more events than the count, if the archive has lost some after they were copied.
+        if (missing == 0
+                || (missing < 0
+                        && -missing
+                                <= ArchiveCopy.lost(
+                                        Segment.open(store, segments.last().object())
+                                                .end()))) {
+            return List.of();
+        }
+        return List.of(missing > 0 ? missing + " events are missing" : -missing + " events are there more than once");
+    }
+
+    /** A message for each range of ids whose segment is missing. */
+    private static List<String> holes(BackedUpStream stream) {
+        List<String> holes = new ArrayList<>();
+        StreamId id = stream.record().id();
+        Position at = Position.max(stream.pruned(), stream.segments().skipped());
+        for (Part next : stream.segments().parts()) {
+            if (next.range().after().isAfter(at)) {
+                holes.add("no segment has the events between " + Restore.shown(id, at) + " and "
+                        + Restore.shown(id, next.range().after()));
+            }
+            at = next.range().through();
+        }
+        return holes;
+    }
+
+    /**
+     * Number of events that were ever archived, according to the last segment; {@code unknown} if that segment is
+     * damaged.
+     */
+    private long archived(SegmentChain segments, long unknown) throws IOException {
+        try {
+            return ArchiveCopy.events(
+                    Segment.open(store, segments.last().object()).end());
+        } catch (SegmentCodec.Damaged e) {
+            return unknown;
+        }
+    }
+}

@@ -1,0 +1,253 @@
+package dev.tidemark.tier.backup;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.backup.BackupSource.Listed;
+import dev.tidemark.tier.backup.BackupSource.Part;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * One run of a backup: copies the new events and records of all streams from a {@link BackupSource} to a store. Blocks;
+ * one thread.
+ */
+public final class BackupJob {
+    /** Receives the run's progress and findings. */
+    public interface Listener {
+        /**
+         * Reports that a stream is being copied.
+         *
+         * @param bytes stored by the whole run so far
+         */
+        void copying(StreamName name, long bytes);
+
+        /** Reports that new events of a stream or journal were copied. */
+        void copied(StreamId stream, Position through, long bytes);
+
+        /** Reports a stream that was deleted during the run, is incomplete, or has a hole. */
+        void note(String text);
+
+        /** Reports the streams that were deleted since the last run, or have gaps. Neither fails the run. */
+        default void warn(String text) {}
+    }
+
+    private final BackupSource source;
+    private final ObjectStore store;
+    private final Listener listener;
+    private int failures;
+    private long bytesStored;
+
+    public BackupJob(BackupSource source, ObjectStore store, Listener listener) {
+        this.source = source;
+        this.store = store;
+        this.listener = listener;
+    }
+
+    /** Number of incomplete streams and journals, plus the number of holes. */
+    public int failures() {
+        return failures;
+    }
+
+    public long bytesStored() {
+        return bytesStored;
+    }
+
+    /**
+     * Runs the backup.
+     *
+     * @param streams all streams of the server. The backup marks its other streams as deleted
+     * @throws IOException if the store can't be used, or is the backup of another server
+     * @throws BackupSource.Unreachable if a request gets no response
+     */
+    public void run(List<Listed> streams) throws IOException {
+        Set<StreamId> lacking =
+                new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
+        Backup backup = Backup.open(store, listener::note);
+        try {
+            backup.streams(lacking);
+            backUp(streams, lacking, backup);
+        } finally {
+            // Warn even after a failure, because no later run would find these warnings again.
+            backup.warnings().forEach(listener::warn);
+        }
+        failures += backup.holes().size();
+    }
+
+    private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
+        UnfinishedRunFile.lacks(store, lacking);
+        try {
+            for (Listed stream : streams) {
+                int failedBefore = failures;
+                backUp(stream, backup);
+                if (failures == failedBefore) {
+                    lacking.remove(stream.id());
+                }
+            }
+        } finally {
+            UnfinishedRunFile.lacks(store, lacking);
+        }
+    }
+
+    /**
+     * Runs a step for one stream or journal. A failure is reported and returns false, so that the other streams are
+     * still copied.
+     */
+    @CanIgnoreReturnValue
+    private boolean attempt(StreamName name, Backup.Step step) {
+        try {
+            step.run();
+            return true;
+        } catch (IOException e) {
+            if (!source.isGone(name.owner())) {
+                failures++;
+                listener.note(name + " isn't complete: " + e.getMessage());
+            } else if (!name.isJournal()) {
+                listener.note(name + " has expired or was deleted during this run");
+            }
+            return false;
+        }
+    }
+
+    /**
+     * Copies a stream and its journals. The stream is copied first, so that a diverged history is noticed before the
+     * backup's groups change. If the journals had new records, the stream is copied again, so that no group or
+     * checkpoint has passed an event that the backup lacks.
+     */
+    private void backUp(Listed listed, Backup backup) throws IOException {
+        StreamName name = listed.id().name();
+        Copy stream = new Copy(new Part(listed.id(), BackupSource.WHOLE), listed.members(), backup);
+        int failedBefore = failures;
+        if (attempt(name, stream)) {
+            long before = bytesStored;
+            attempt(name.journal(), () -> backUpJournal(name.journal(), BackupSource.WHOLE, backup));
+            if (listed.isCollection()) {
+                attempt(name.checkpoints(), () -> backUpCheckpoints(name.checkpoints(), listed.members(), backup));
+            }
+            if (bytesStored > before) {
+                attempt(name, stream);
+            }
+            stream.report();
+        } else if (failures == failedBefore && listed.members() > 1) {
+            backup.spreadIsGone(listed.id());
+        }
+    }
+
+    /** Copies the new events of one stream or journal. May run several times. */
+    private final class Copy implements Backup.Step {
+        private final Part part;
+        private final int members;
+        private final Backup backup;
+        private Position through = Position.ZERO;
+        private long bytes;
+
+        Copy(Part part, int members, Backup backup) {
+            this.part = part;
+            this.members = members;
+            this.backup = backup;
+        }
+
+        @Override
+        public void run() throws IOException {
+            listener.copying(part.id().name(), bytesStored);
+            long before = bytesStored;
+            through = members > 1 ? copyMembers(part, members, backup) : copy(part, backup);
+            bytes += bytesStored - before;
+        }
+
+        void report() {
+            if (bytes > 0) {
+                listener.copied(part.id(), through, bytes);
+            }
+        }
+    }
+
+    /** Copies a collection's checkpoints. Each member of a spread collection has its own. */
+    private void backUpCheckpoints(StreamName name, int members, Backup backup) throws IOException {
+        for (int i = 0; i < members; i++) {
+            backUpJournal(name, members > 1 ? i : BackupSource.WHOLE, members > 1 ? backup.member(i) : backup);
+        }
+    }
+
+    private void backUpJournal(StreamName name, int member, Backup backup) throws IOException {
+        String record = source.journalRecord(name, member);
+        StreamId journal = record == null ? null : Backup.idIn(record);
+        backup.journal(name, journal);
+        if (journal != null) {
+            Copy records = new Copy(new Part(journal, member), 1, backup);
+            records.run();
+            records.report();
+        }
+    }
+
+    /**
+     * Copies all events that are final now, and returns the id of the last one.
+     *
+     * <p>The record is fetched after the last byte of each segment, before the segment is stored. The record must not
+     * be older than the events, because a server looks for a finish only if the record allows one.
+     */
+    private Position copy(Part part, Backup backup) throws IOException {
+        Position end = source.fold(part);
+        backup.checkEnd(part.id(), end);
+        Backup.Step record = () -> backup.record(part.id(), source.record(part));
+        long before = bytesStored;
+        long bytes = 1;
+        while (bytes > 0 && backup.through(part.id()).isBefore(end)) {
+            try {
+                bytes = addSegment(part, backup, record);
+            } catch (IOException | BackupSource.Unreachable first) {
+                // Retry once: retention may have removed the segment while it was being sent.
+                bytes = addSegment(part, backup, record);
+            }
+            bytesStored += bytes;
+        }
+        if (bytesStored == before) {
+            record.run();
+        }
+        if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
+            throw new IOException("member " + part.member() + " doesn't give its newest events");
+        }
+        backup.endsAt(part.id(), end);
+        return backup.through(part.id());
+    }
+
+    private long addSegment(Part part, Backup backup, Backup.Step record) throws IOException {
+        try (InputStream segment = source.segment(part, backup.through(part.id()))) {
+            return backup.add(part.id(), segment, record);
+        }
+    }
+
+    /**
+     * Copies the members of a spread stream, and returns the cut. The cut is chosen first, at a position up to which
+     * order is final.
+     */
+    private Position copyMembers(Part whole, int members, Backup backup) throws IOException {
+        // The watermark alone may be too low: a member with a loss at its end, or with events in its window, holds it
+        // below the frontier.
+        Position cut = Position.max(source.fold(whole), source.end(whole).frontier());
+        backup.spreadRecord(whole.id(), source.record(whole.ofMember(0)));
+        List<BackupCut.Member> copied = new ArrayList<>();
+        for (int i = 0; i < members; i++) {
+            Part member = whole.ofMember(i);
+            // Fetch the losses before and after the copy. A restart in between may find a new loss, or stop listing one
+            // that has been archived with a later event.
+            Set<Gap> losses = new LinkedHashSet<>(source.end(member).losses());
+            Position last = copy(member, backup.member(i));
+            losses.addAll(source.end(member).losses());
+            copied.add(new BackupCut.Member(
+                    last,
+                    losses.stream().filter(loss -> !last.isAfter(loss.to())).toList()));
+        }
+        // Fails if the stream was recreated meanwhile.
+        backup.spreadRecord(whole.id(), source.record(whole.ofMember(0)));
+        backup.cut(whole.id(), new BackupCut(cut, copied));
+        return cut;
+    }
+}

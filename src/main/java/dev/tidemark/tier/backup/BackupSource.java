@@ -1,0 +1,76 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The running server or cluster that a {@link BackupJob} copies. Calls block. A refusal is an {@link IOException}, and
+ * concerns one stream. Requests don't name a generation, so a position from another generation of the stream is
+ * returned as {@link Position#ZERO}.
+ */
+public interface BackupSource {
+    /** The member number of a {@link Part} that is a whole stream. */
+    int WHOLE = -1;
+
+    /** A stream in the server's list. */
+    record Listed(StreamId id, int members, boolean isCollection) {}
+
+    /** A stream or a journal, or one member of it. */
+    record Part(StreamId id, int member) {
+        Part ofMember(int index) {
+            return new Part(id, index);
+        }
+    }
+
+    /**
+     * The end of a part.
+     *
+     * @param frontier the position up to which order is final
+     * @param losses the losses that the server knows of without reading the archive
+     */
+    record End(Position frontier, List<Gap> losses) {}
+
+    /** A request got no response. That ends the whole run. */
+    final class Unreachable extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final RuntimeException failure;
+
+        public Unreachable(RuntimeException failure) {
+            super(failure);
+            this.failure = failure;
+        }
+
+        /** The failure as the transport has reported it. */
+        public RuntimeException failure() {
+            return failure;
+        }
+    }
+
+    /** Makes the server archive all final events, and returns the watermark. */
+    Position fold(Part part) throws IOException;
+
+    End end(Part part) throws IOException;
+
+    /** The content of the part's {@code stream.json}. */
+    String record(Part part) throws IOException;
+
+    /**
+     * The content of the {@code stream.json} of a journal of groups or of checkpoints; null if there is no such
+     * journal.
+     */
+    @Nullable
+    String journalRecord(StreamName journal, int member) throws IOException;
+
+    /** A segment with the next archived events after a position; empty if there are none. */
+    InputStream segment(Part part, Position after) throws IOException;
+
+    /** True only if the server reports that it has no such stream. */
+    boolean isGone(StreamName stream);
+}

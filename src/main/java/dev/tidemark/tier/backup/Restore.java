@@ -1,0 +1,627 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveCount;
+import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchiveRebuild;
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.StreamRecords;
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Limits;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.FileBounds;
+import dev.tidemark.event.settings.Membership;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.ParallelRequests;
+import dev.tidemark.tier.ProgressLog;
+import dev.tidemark.tier.StopMark;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.TierOwner;
+import dev.tidemark.tier.segment.Segment;
+import dev.tidemark.tier.segment.SegmentChain;
+import dev.tidemark.tier.segment.SegmentChain.Part;
+import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds archives from a backup or a tier. Events are written again with the fold's code, because roll files are
+ * sparse and change while open, and so aren't copied. Blocks; one thread.
+ */
+public final class Restore {
+    /** Time before the acceptance window whose events a start needs too, because ids can be ahead of the clock. */
+    private static final long SLACK_MS = 120_000;
+
+    /**
+     * Packed size above which a stream counts as large. Large streams take much memory, so fewer are written at a time.
+     */
+    private static final long LARGE_BYTES = 16 << 10;
+
+    /** Limits that no stored event exceeds, whatever the server's settings were. */
+    public static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
+
+    private final ObjectStore store;
+    /** The newest record of each generation in the last listing. */
+    private List<ObjectStore.Stored> newestRecords = List.of();
+
+    private final Consumer<Restored> report;
+    private final ProgressLog progress;
+    /** Number of records and blocks that were read, and of streams that were written or opened. */
+    private final AtomicLong steps = new AtomicLong();
+
+    /** The ends of the archives that were written without any damage. */
+    private final Map<StreamId, ArchiveCount> ends = new ConcurrentHashMap<>();
+
+    /** The streams that earlier calls of {@code run} have written. */
+    private final Set<BackedUpStream> written = new LinkedHashSet<>();
+
+    /**
+     * The streams whose newest events may be among the damaged ones. No later event in their archives would reveal that
+     * loss.
+     */
+    private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
+
+    private final List<String> leftOut = new ArrayList<>();
+
+    /** The archives that {@link #open} has opened; null before that. */
+    private @Nullable Archive opened;
+    /** The data directory whose archives get long files; null if they get daily files. */
+    private @Nullable DataDirectory longFilesIn;
+
+    /** A cache of the records that were read. It stays valid, because objects never change. */
+    private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
+
+    /**
+     * A stream that was written.
+     *
+     * @param events number of its events
+     * @param last id of the last one; {@link Position#ZERO} if there is none
+     * @param lost number of events that the backup should have and hasn't
+     * @param damage messages about the parts that couldn't be read
+     */
+    public record Restored(StreamId stream, long events, Position last, long lost, List<String> damage) {
+        public Restored {
+            damage = List.copyOf(damage);
+        }
+    }
+
+    /**
+     * A stream in the store.
+     *
+     * @param pruned retention has removed the segments up to here
+     * @param needed events before this position needn't be restored
+     */
+    public record BackedUpStream(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
+
+    /**
+     * @param report gets each stream once it is complete
+     */
+    public Restore(ObjectStore store, Consumer<Restored> report) {
+        this(store, report, Clock.system(), state -> {});
+    }
+
+    /**
+     * @param progress gets a message about the progress every few seconds, on any thread
+     */
+    public Restore(ObjectStore store, Consumer<Restored> report, Clock clock, Consumer<String> progress) {
+        this.store = store;
+        this.report = report;
+        this.progress = new ProgressLog(clock, progress);
+    }
+
+    /** A number that rises while the restore makes progress. Any thread. */
+    public long steps() {
+        return steps.get();
+    }
+
+    private void moved(Supplier<String> state) {
+        steps.incrementAndGet();
+        progress.moved(state);
+    }
+
+    /** True if the restored streams are exactly those of the server that wrote the marker, and none is damaged. */
+    public boolean hasAllOf(StopMark mark) {
+        return ends.size() == written.size() && mark.isOf(ends);
+    }
+
+    /** The records of the streams that were written. */
+    public List<StreamRecord> records() {
+        return written.stream().map(BackedUpStream::record).toList();
+    }
+
+    /**
+     * The tombstones of the deleted streams whose objects aren't all removed from the store yet.
+     *
+     * <p>A stream also counts as deleted if the same owner, or a later one, has stored a newer stream under its name.
+     * Otherwise it would come back once the newer one is gone. Records that a backup has written don't count, because a
+     * backup keeps the events of deleted streams.
+     */
+    public List<StreamRecord> tombstones() {
+        Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
+        Map<StreamName, List<ObjectStore.Stored>> byName = newestRecords.stream()
+                .filter(object -> StreamObjects.epochOfRecord(object.name()) != StreamObjects.EPOCH)
+                .collect(Collectors.groupingBy(object -> known(object).id().name()));
+        return byName.values().stream()
+                .flatMap(same -> same.stream()
+                        .filter(one -> known(one).deleted() || same.stream().anyMatch(other -> replaces(other, one))))
+                .map(object -> known(object).tombstone())
+                .filter(record -> !kept.contains(record.id()))
+                .toList();
+    }
+
+    private boolean replaces(ObjectStore.Stored newer, ObjectStore.Stored older) {
+        StreamId stream = known(older).id();
+        // A successor doesn't delete the shared queue of another data directory, nor the old events of an adopted key.
+        return !stream.name().isShared()
+                && !stream.generation().isAdopted()
+                && !known(newer).deleted()
+                && known(newer).createdMs() > known(older).createdMs()
+                && StreamObjects.epochOfRecord(newer.name()) >= StreamObjects.epochOfRecord(older.name());
+    }
+
+    private StreamRecord known(ObjectStore.Stored record) {
+        return Objects.requireNonNull(stored.get(record));
+    }
+
+    /** The watermark of each stream that was written without damage. */
+    public Map<StreamRecord, Position> watermarks() {
+        return written.stream()
+                .map(BackedUpStream::record)
+                .filter(record -> ends.containsKey(record.id()))
+                .collect(Collectors.toMap(
+                        record -> record,
+                        record -> Objects.requireNonNull(ends.get(record.id())).watermark(),
+                        (first, same) -> first,
+                        LinkedHashMap::new));
+    }
+
+    /**
+     * Writes all streams that weren't deleted, for a single server. The members of a spread stream become the stripes of one stream. A member
+     * without the others, as the folder of a shard has it, is left out: see {@link #leftOut}. A journal comes only with its stream.
+     *
+     * @param root where the archives are to be: an empty directory
+     * @throws IOException if there is no backup, or if it can't be read
+     * @throws ArchiveException if the archives can't be written
+     */
+    public void run(Path root) throws IOException {
+        TierListing listing = TierListing.of(store);
+        Map<StreamName, StreamRecord> spread = new TreeMap<>();
+        Set<StreamName> wanted = new HashSet<>();
+        for (BackedUpStream stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+            StreamName name = stream.record().id().name();
+            if (!name.isJournal() && stream.record().membership() == null) {
+                wanted.add(name.isShared() ? name : name.journal());
+                wanted.add(name);
+                if (stream.record().fixed().isCollection()) {
+                    wanted.add(name.checkpoints());
+                }
+            }
+            if (stream.record().fixed().spread() > 1) {
+                spread.put(name, stream.record());
+                wanted.remove(name);
+            }
+        }
+        // A journal's stream may be young, and so have no folder. If there is a shared queue, all journals are
+        // restored.
+        boolean hasQueue = wanted.contains(StreamName.SHARED_QUEUE);
+        int count = run(
+                root,
+                listing,
+                record -> wanted.contains(record.id().name())
+                                || (hasQueue && record.id().name().isJournal())
+                        ? record
+                        : record.tombstone(),
+                record -> Long.MAX_VALUE);
+        for (StreamRecord record : spread.values()) {
+            Membership member = record.membership();
+            if (member == null) {
+                Restored restored = new SpreadRestore(store, root, record).run();
+                if (!restored.damage().isEmpty()) {
+                    withoutEnd.add(record.id());
+                }
+                report.accept(restored);
+                count++;
+            } else {
+                leftOut.add(record.id().name() + " is left out: this is only member " + member.index() + " of its "
+                        + record.fixed().spread() + " members; 'tidemark backup' copies a whole spread stream");
+            }
+        }
+        if (count == 0 && !hasQueue) {
+            throw new IOException(
+                    leftOut.isEmpty()
+                            ? "there is no backup with a stream" + new BackupCheck(store).hintAtShards()
+                            : String.join("; ", leftOut));
+        }
+    }
+
+    /** The streams that may end too early, because the backup is damaged there. */
+    public Set<StreamId> withoutEnd() {
+        return Set.copyOf(withoutEnd);
+    }
+
+    /** A message for each member of a spread stream that {@link #run(Path)} has left out. */
+    public List<String> leftOut() {
+        return List.copyOf(leftOut);
+    }
+
+    /** Writes the newest events of the streams as the store has them now, and returns the number of streams. */
+    public int run(Path root, ToLongFunction<StreamRecord> neededMs) throws IOException {
+        return run(root, TierListing.of(store), UnaryOperator.identity(), neededMs);
+    }
+
+    /**
+     * Restores the newest events for the next owner of a tier. The previous owner may still be removing objects, so a
+     * failed run is repeated if its listing is outdated.
+     */
+    public int run(
+            Path root, TierOwner owner, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
+            throws IOException {
+        TierListing listing = owner.listForRestore();
+        while (true) {
+            try {
+                return run(root, listing, present, neededMs);
+            } catch (IOException e) {
+                List<ObjectStore.Stored> before = listing.objects();
+                listing = owner.listForRestore();
+                if (new HashSet<>(listing.objects()).containsAll(before)) {
+                    throw e;
+                }
+                ends.keySet()
+                        .retainAll(watermarks().keySet().stream()
+                                .map(StreamRecord::id)
+                                .toList());
+            }
+        }
+    }
+
+    /**
+     * Writes the newest events of all streams that weren't deleted. The archives treat older events as pruned. Another
+     * run into the same directory writes only the streams that have changed since.
+     *
+     * @param present maps a stored record, which may be outdated, to the stream's current one
+     * @param neededMs how far before a stream's last event the restore begins; {@link Long#MAX_VALUE} for all events
+     * @return number of streams, without journals
+     */
+    public int run(
+            Path root, TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
+            throws IOException {
+        List<BackedUpStream> all = streams(listing, present, neededMs);
+        List<BackedUpStream> streams =
+                all.stream().filter(stream -> !written.contains(stream)).toList();
+        forgetAllBut(new HashSet<>(all));
+        Disk.createDirectories(root);
+        removeUnwritten(root);
+        StreamRecords records = new StreamRecords(root);
+        ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);
+        int count = withoutJournals(streams);
+        AtomicInteger done = new AtomicInteger();
+        AtomicLong bytes = new AtomicLong();
+        IntConsumer taken = more -> {
+            long sum = bytes.addAndGet(more);
+            moved(() -> done + " of " + count + " streams are restored, " + (sum >> 20) + " MiB of events");
+        };
+        try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
+            if (longFilesIn != null) {
+                archives.use(new LongFiles(longFilesIn, defaultBounds(streams)));
+            }
+            ParallelRequests.run(
+                    store,
+                    streams,
+                    stream -> stream.segments().newest(stream.needed()).bytes() > LARGE_BYTES,
+                    stream -> {
+                        records.create(stream.record());
+                        Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
+                        if (restored.damage().isEmpty()) {
+                            ends.put(
+                                    restored.stream(),
+                                    archives.stream(stream.record()).count());
+                        } else if (restored.last().isBefore(stream.segments().through())) {
+                            withoutEnd.add(restored.stream());
+                        }
+                        done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
+                        taken.accept(0);
+                        return restored;
+                    },
+                    report);
+        }
+        written.addAll(streams);
+        return withoutJournals(all);
+    }
+
+    /** Makes the restore write long files of the default size. The archives must belong to {@code data}. */
+    public void writeLongFilesIn(DataDirectory data) {
+        longFilesIn = data;
+    }
+
+    private static Function<StreamId, FileBounds> defaultBounds(List<BackedUpStream> streams) {
+        Map<StreamId, StreamRecord> records = new HashMap<>();
+        streams.forEach(stream -> records.put(stream.record().id(), stream.record()));
+        return id -> FileBounds.of(
+                FileBounds.DEFAULT_BYTES,
+                id,
+                StreamSettings.DEFAULT.givingWayTo(
+                        Objects.requireNonNull(records.get(id)).settings()));
+    }
+
+    static int withoutJournals(List<BackedUpStream> streams) {
+        return (int) streams.stream()
+                .filter(stream -> !stream.record().id().name().isHidden())
+                .count();
+    }
+
+    /** Opens the restored archives for the server that will use them. A later run closes those that it rewrites. */
+    public void open(Archive archives) throws IOException {
+        opened = archives;
+        ParallelRequests.run(
+                store, written, stream -> archives.stream(stream.record()).verify(), end -> steps.incrementAndGet());
+    }
+
+    private void forgetAllBut(Set<BackedUpStream> present) {
+        for (BackedUpStream stream : written) {
+            if (!present.contains(stream)) {
+                ends.remove(stream.record().id());
+                if (opened != null) {
+                    withIndex(stream).forEach(opened::release);
+                }
+            }
+        }
+        written.retainAll(present);
+    }
+
+    /** A stream's id. For the shared queue also the id of its index, which the queue's reader creates. */
+    private static Stream<StreamId> withIndex(BackedUpStream stream) {
+        StreamId id = stream.record().id();
+        return id.name().isShared()
+                ? Stream.of(id, new StreamId(StreamName.SHARED_INDEX, id.generation()))
+                : Stream.of(id);
+    }
+
+    /** How far before a stream's end the events begin that a server needs for its start. */
+    public static long neededMs(StreamSettings settings) {
+        return settings.arrivesInOrder() ? 0 : settings.acceptanceWindowMs() + SLACK_MS;
+    }
+
+    /** Removes the folders that earlier runs have left unfinished, and those that are outdated. */
+    private void removeUnwritten(Path root) throws IOException {
+        Set<Path> good = written.stream()
+                .flatMap(Restore::withIndex)
+                .map(stream -> Archive.folderOf(root, stream))
+                .collect(Collectors.toSet());
+        for (Path name : Disk.entries(root)) {
+            for (Path folder : Disk.entries(name)) {
+                if (!good.contains(folder)) {
+                    Disk.deleteTree(folder);
+                }
+            }
+        }
+    }
+
+    /** The streams to restore: for each name the newest generation that isn't deleted. */
+    public List<BackedUpStream> streams(
+            TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
+            throws IOException {
+        Map<String, List<Part>> parts = new TreeMap<>();
+        Map<String, ObjectStore.Stored> records = new HashMap<>();
+        Map<String, Position> pruned = new HashMap<>();
+        for (ObjectStore.Stored object : listing.objects()) {
+            StreamObjects owner = StreamObjects.owning(object.name());
+            StreamObjects.Range range = StreamObjects.Range.of(object.name());
+            if (owner != null && StreamObjects.isRecord(object.name())) {
+                records.put(owner.folder(), object);
+            } else if (owner != null && range != null) {
+                parts.computeIfAbsent(owner.folder(), folder -> new ArrayList<>())
+                        .add(new Part(object, range));
+            } else if (owner != null) {
+                pruned.merge(owner.folder(), StreamObjects.prunedThrough(object.name()), Position::max);
+            }
+        }
+        List<ObjectStore.Stored> unread = records.values().stream()
+                .filter(object -> !stored.containsKey(object))
+                .toList();
+        AtomicInteger read = new AtomicInteger();
+        ParallelRequests.run(store, unread, this::record, record -> {
+            int count = read.incrementAndGet();
+            moved(() -> "the settings of " + count + " of " + unread.size() + " streams are read");
+        });
+        newestRecords = List.copyOf(records.values());
+        Map<StreamName, BackedUpStream> newest = new TreeMap<>();
+        for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
+            StreamRecord record = present.apply(record(entry.getValue()));
+            if (!record.deleted()) {
+                SegmentChain all =
+                        SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog());
+                Position begin = pruned.getOrDefault(entry.getKey(), Position.ZERO);
+                if (record.id().name().isJournal() && !begin.isBefore(all.through())) {
+                    // A backup was interrupted after it stored a pruning marker, and before the segment that follows
+                    // the marker.
+                    begin = markBelow(listing, entry.getKey(), all.through());
+                }
+                if (neededMs.applyAsLong(record) == Long.MAX_VALUE) {
+                    begin = Position.max(begin, erasedThrough(record, all));
+                }
+                SegmentChain segments = all.afterPruning(begin);
+                long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
+                Position needed = new Position(Math.max(0, fromMs), 0);
+                newest.merge(
+                        record.id().name(),
+                        new BackedUpStream(record, segments, begin, needed),
+                        (one, other) ->
+                                one.record().createdMs() > other.record().createdMs() ? one : other);
+            }
+        }
+        return new ArrayList<>(newest.values());
+    }
+
+    /**
+     * The end of a backup's leading segments that have only erased events, and so count as pruned. The server removes
+     * such events, so the next segment may begin with a hole. That hole is no loss if it lies below the horizon too.
+     */
+    private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
+        Position horizon = record.erasure().through();
+        for (int i = segments.parts().size() - 1; i >= 0 && !horizon.equals(Position.ZERO); i--) {
+            Part part = segments.parts().get(i);
+            Position after = part.range().after();
+            if (!after.isAfter(horizon) && !after.equals(Position.ZERO) && !isInWindow(record, after, segments)) {
+                CopiedPages.Start start = start(store, part);
+                if (start != null && !start.after().isAfter(horizon)) {
+                    return after;
+                }
+            }
+        }
+        return Position.ZERO;
+    }
+
+    /** True if an event lies in the stream's last acceptance window, whose ordinals a start needs. */
+    private static boolean isInWindow(StreamRecord record, Position event, SegmentChain segments) {
+        return record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long windowMs
+                && event.ms() > segments.through().ms() - windowMs;
+    }
+
+    /** The position and totals at the start of a segment; null if they can't be read. */
+    static CopiedPages.@Nullable Start start(ObjectStore store, Part part) throws IOException {
+        try {
+            return CopiedPages.start(Segment.open(store, part.object()).block(0));
+        } catch (SegmentCodec.Damaged e) {
+            return null;
+        }
+    }
+
+    /** The position of the highest pruning marker below {@code end}. */
+    private static Position markBelow(TierListing listing, String folder, Position end) {
+        return listing.objects().stream()
+                .filter(object -> object.name().startsWith(folder))
+                .map(object -> StreamObjects.prunedThrough(object.name()))
+                .filter(end::isAfter)
+                .reduce(Position.ZERO, Position::max);
+    }
+
+    private StreamRecord record(ObjectStore.Stored object) throws IOException {
+        StreamRecord record = stored.get(object);
+        if (record == null) {
+            record = RecordText.parse(StreamObjects.text(store, object));
+            stored.put(object, record);
+        }
+        return record;
+    }
+
+    /**
+     * Writes an archive from a position on. Begins earlier if the first segment is damaged: only an intact segment has
+     * the totals of the earlier events, and without these all older events would count as lost.
+     */
+    private Restored rebuild(
+            Archive archives, BackedUpStream stream, Position needed, LongConsumer foldMs, IntConsumer taken)
+            throws IOException {
+        SegmentChain segments = stream.segments().newest(needed);
+        Restored restored = write(
+                new ArchiveRebuild(archives, stream.record(), needed, foldMs),
+                new BackedUpStream(stream.record(), segments, stream.pruned(), needed),
+                taken);
+        if (segments.equals(stream.segments())
+                || restored.damage().stream()
+                        .noneMatch(what ->
+                                what.startsWith(segments.first().object().name()))) {
+            return restored;
+        }
+        archives.delete(stream.record().id());
+        Position earlier =
+                Position.min(segments.skipped(), segments.first().range().after());
+        long neededMs = stream.segments().through().ms() - stream.needed().ms();
+        return rebuild(archives, stream, new Position(Math.max(0, earlier.ms() - neededMs), 0), foldMs, taken);
+    }
+
+    private Restored write(ArchiveRebuild archive, BackedUpStream stream, IntConsumer taken) throws IOException {
+        List<String> damage = new ArrayList<>();
+        try (archive) {
+            // Events before the first wanted segment aren't missing.
+            Position at = Position.max(stream.pruned(), stream.segments().skipped());
+            for (Part next : stream.segments().parts()) {
+                if (next.range().after().isAfter(at)) {
+                    archive.skip();
+                    StreamId id = stream.record().id();
+                    damage.add("no segment has the events of " + id.name() + " between " + shown(id, at) + " and "
+                            + shown(id, next.range().after()));
+                }
+                String found = take(next, stream.needed(), archive, taken);
+                if (found != null) {
+                    damage.add(next.object().name() + " is damaged: " + found);
+                }
+                at = next.range().through();
+            }
+            archive.publish();
+            return new Restored(stream.record().id(), archive.events(), archive.last(), archive.lost(), damage);
+        }
+    }
+
+    static String shown(StreamId stream, Position position) {
+        return position.equals(Position.ZERO)
+                ? "the beginning"
+                : stream.generation().idText(position);
+    }
+
+    /**
+     * Writes the needed part of a segment to the archive. Returns a description of its damage; null if there is none.
+     *
+     * @param taken gets the size of each block
+     * @throws IOException if the store fails, which says nothing about the segment
+     */
+    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive, IntConsumer taken)
+            throws IOException {
+        List<String> damage = new ArrayList<>();
+        try {
+            Segment segment = Segment.open(store, part.object());
+            segment.each(segment.lastStart(needed), new Segment.Taker() {
+                @Override
+                public void take(byte[] excerpts) {
+                    archive.take(excerpts);
+                    taken.accept(excerpts.length);
+                }
+
+                @Override
+                public void damaged(IOException why) {
+                    archive.skip();
+                    damage.add(why.getMessage());
+                }
+            });
+            archive.compareWith(segment.end());
+        } catch (SegmentCodec.Damaged e) {
+            archive.skip();
+            damage.add(e.getMessage());
+        }
+        return damage.isEmpty()
+                ? null
+                : damage.get(0) + (damage.size() == 1 ? "" : ", and " + (damage.size() - 1) + " more");
+    }
+}

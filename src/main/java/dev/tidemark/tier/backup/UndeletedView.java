@@ -1,0 +1,302 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Setting;
+import dev.tidemark.tier.BackupGeneration;
+import dev.tidemark.tier.DeletedNames;
+import dev.tidemark.tier.FormatMark;
+import dev.tidemark.tier.MemberStore;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierContents;
+import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.TierOwner;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * A read-only view of a backup in which some deleted streams exist again. The view hides their tombstones, and the
+ * other generations of their names. So a restore or check treats them like any stream. Calls block.
+ */
+public final class UndeletedView implements ObjectStore {
+    private final ObjectStore backup;
+    private final long nowMs;
+    private final Consumer<String> notes;
+
+    // These are filled before the view is used.
+    private final Set<String> hidden = new HashSet<>();
+    private final Map<String, byte[]> replaced = new HashMap<>();
+    private final Set<StreamName> brought = new LinkedHashSet<>();
+
+    private UndeletedView(ObjectStore backup, long nowMs, Consumer<String> notes) {
+        this.backup = backup;
+        this.nowMs = nowMs;
+        this.notes = notes;
+    }
+
+    /**
+     * Creates the view.
+     *
+     * @param wanted each a name, for the newest deleted stream that had it, or {@code NAME@GENERATION}
+     * @param notes gets a message for each side effect
+     * @return the backup itself if nothing is wanted
+     * @throws IOException also if the backup lacks a wanted stream
+     */
+    public static ObjectStore of(ObjectStore backup, List<String> wanted, long nowMs, Consumer<String> notes)
+            throws IOException {
+        if (wanted.isEmpty()) {
+            return backup;
+        }
+        if (!TierOwner.claims(backup).isEmpty() || TierContents.isOfCluster(backup)) {
+            throw new IOException(
+                    "--with-deleted needs a backup of `tidemark backup`; a tier.url keeps no deleted streams");
+        }
+        var unused = FormatMark.checked(backup.list(StreamObjects.ROOT));
+        UndeletedView view = new UndeletedView(backup, nowMs, notes);
+        for (String one : new LinkedHashSet<>(wanted)) {
+            view.bring(view.find(one));
+        }
+        view.hideCheckpoints(backup);
+        for (int i = 0; !backup.list(new MemberStore(backup, i).folder(), "", 1).isEmpty(); i++) {
+            view.hideCheckpoints(new MemberStore(backup, i));
+        }
+        return view;
+    }
+
+    // ---- choosing the streams
+
+    /**
+     * The generation that an argument means. For a plain name, that is the newest deleted stream, or the present one if
+     * none was deleted.
+     */
+    private BackupGeneration find(String wanted) throws IOException {
+        List<BackupGeneration> named = named(wanted);
+        List<BackupGeneration> deleted =
+                named.stream().filter(BackupGeneration::isDeleted).toList();
+        if (!named.isEmpty()) {
+            return last(deleted.isEmpty() ? named : deleted);
+        }
+        for (BackupGeneration one : named(wanted.substring(0, Math.max(0, wanted.lastIndexOf('@'))))) {
+            if (DeletedNames.withGeneration(one.record()).equals(wanted)) {
+                return one;
+            }
+        }
+        throw new IOException("it has no stream '" + Problem.quote(wanted) + "'"
+                + DeletedNames.in(backup).map(note -> "; " + note).orElse(", and no deleted stream at all"));
+    }
+
+    private List<BackupGeneration> named(String name) throws IOException {
+        try {
+            return BackupGeneration.of(backup, StreamName.ofUser(name));
+        } catch (Problem noName) {
+            return List.of();
+        }
+    }
+
+    private static BackupGeneration last(List<BackupGeneration> all) {
+        return all.get(all.size() - 1);
+    }
+
+    private void bring(BackupGeneration stream) throws IOException {
+        StreamRecord record = stream.record();
+        StreamName name = record.id().name();
+        if (!brought.add(name)) {
+            throw new IOException("--with-deleted names '" + name + "' twice; allowed is one stream for each name");
+        }
+        if (!stream.isDeleted()) {
+            notes.accept(name + " isn't deleted in this backup, and is restored as any stream");
+            brought.remove(name);
+            return;
+        }
+        List<BackupGeneration> all = BackupGeneration.of(backup, name);
+        all.stream().filter(other -> !other.equals(stream)).forEach(other -> notes.accept(leftOut(other)));
+        int place = all.indexOf(stream);
+        // An adopted stream's journal may be older than the stream, because groups outlive a recreation of the key.
+        long fromMs = place == 0 || record.id().generation().isAdopted() ? 0 : record.createdMs();
+        long untilMs = place + 1 < all.size() ? all.get(place + 1).record().createdMs() : Long.MAX_VALUE;
+        int members = record.fixed().spread();
+        for (int member = -1; member < (members > 1 ? members : 0); member++) {
+            ObjectStore part = member < 0 ? backup : new MemberStore(backup, member);
+            for (BackupGeneration one : BackupGeneration.of(part, name)) {
+                if (one.record().id().equals(record.id())) {
+                    revive(part, one);
+                } else {
+                    hide(part, one);
+                }
+            }
+            bringJournal(part, name.journal(), fromMs, untilMs);
+            bringJournal(part, name.checkpoints(), fromMs, untilMs);
+        }
+        if (DeletedNames.expires(record)) {
+            notes.accept(name + " had a lifetime: expire_after begins anew, and an expire_at in the past is removed");
+        }
+    }
+
+    private static String leftOut(BackupGeneration other) {
+        StreamRecord record = other.record();
+        String created = ", created " + Instant.ofEpochMilli(record.createdMs());
+        return other.isDeleted()
+                ? "another deleted stream had that name: " + DeletedNames.withGeneration(record) + created
+                : "the present stream " + record.id().name() + created
+                        + ", is left out, because the deleted one takes its name";
+    }
+
+    /** Shows the newest journal that was created while the stream existed, and hides the others. */
+    private void bringJournal(ObjectStore part, StreamName name, long fromMs, long untilMs) throws IOException {
+        List<BackupGeneration> all = BackupGeneration.of(part, name);
+        List<BackupGeneration> own = all.stream()
+                .filter(one ->
+                        one.record().createdMs() >= fromMs && one.record().createdMs() < untilMs)
+                .toList();
+        for (BackupGeneration one : all) {
+            if (!own.isEmpty() && one.equals(last(own))) {
+                revive(part, one);
+            } else {
+                hide(part, one);
+            }
+        }
+    }
+
+    private void revive(ObjectStore part, BackupGeneration stream) {
+        stream.tombstones().forEach(tombstone -> hidden.add(folderOf(part) + tombstone.name()));
+        if (DeletedNames.expires(stream.record())) {
+            replaced.put(
+                    folderOf(part) + stream.object().name(),
+                    RecordText.file(withNewLife(stream.record())).getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /**
+     * The record with its lifetime restarted. Otherwise an expired stream would be deleted again at the first start.
+     */
+    private StreamRecord withNewLife(StreamRecord record) {
+        Map<Setting, Object> settings = new EnumMap<>(Setting.class);
+        settings.putAll(record.settings());
+        settings.computeIfPresent(Setting.EXPIRE_AT, (key, at) -> at instanceof Long ms && ms <= nowMs ? null : at);
+        return new StreamRecord(
+                record.id(),
+                settings,
+                record.createdMs(),
+                false,
+                record.adoption(),
+                record.revision() + 1,
+                record.keyEnds(),
+                record.membership(),
+                record.lifeAfter(nowMs, 0, record.keyGoneMs()),
+                record.afterLoss(),
+                record.eventsFormat(),
+                record.losses(),
+                record.erasure());
+    }
+
+    private void hide(ObjectStore part, BackupGeneration stream) throws IOException {
+        part.list(stream.folder()).forEach(object -> hidden.add(folderOf(part) + object.name()));
+    }
+
+    private static String folderOf(ObjectStore part) {
+        return part instanceof MemberStore member ? member.folder() : "";
+    }
+
+    // ---- collections
+
+    /**
+     * Hides the checkpoints of collections that copy a revived stream. A checkpoint from after the deletion lacks that
+     * source, which would be copied again. Without checkpoints, a collection finds its positions in its copied events,
+     * if it still has them all.
+     */
+    private void hideCheckpoints(ObjectStore part) throws IOException {
+        Set<StreamName> collections =
+                BackupGeneration.read(part, BackupGeneration.records(part.list(StreamObjects.CHECKPOINTS))).stream()
+                        .map(checkpoints -> checkpoints.record().id().name().owner())
+                        .collect(Collectors.toCollection(LinkedHashSet::new));
+        ObjectStore shown = part instanceof MemberStore member ? new MemberStore(this, member.member()) : this;
+        for (StreamName name : collections) {
+            TierListing listing = new TierListing(shown.list(StreamObjects.folderOf(name)), false);
+            for (Restore.BackedUpStream collection : new Restore(shown, restored -> {})
+                    .streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+                if (!collectsAny(collection.record())) {
+                    continue;
+                }
+                if (hasAllCopies(shown, collection)) {
+                    for (BackupGeneration checkpoints : BackupGeneration.of(part, name.checkpoints())) {
+                        hide(part, checkpoints);
+                    }
+                } else {
+                    notes.accept("collection " + name + " may get the events of a deleted stream a second time");
+                }
+            }
+        }
+    }
+
+    private boolean collectsAny(StreamRecord collection) {
+        return collection.settings().get(Setting.COLLECT) instanceof String prefix
+                && brought.stream()
+                        .anyMatch(name -> name.value().startsWith(prefix)
+                                && !name.equals(collection.id().name()));
+    }
+
+    private static boolean hasAllCopies(ObjectStore part, Restore.BackedUpStream collection) throws IOException {
+        if (!collection.record().erasure().through().equals(Position.ZERO)) {
+            return false;
+        }
+        if (collection.segments().isEmpty()) {
+            return true;
+        }
+        CopiedPages.Start start = Restore.start(part, collection.segments().first());
+        return start != null && start.after().equals(Position.ZERO);
+    }
+
+    // ---- the store
+
+    @Override
+    public List<Stored> list(String prefix) throws IOException {
+        return backup.list(prefix).stream()
+                .filter(object -> !hidden.contains(object.name()))
+                .map(object -> {
+                    byte[] other = replaced.get(object.name());
+                    return other == null ? object : new Stored(object.name(), other.length);
+                })
+                .toList();
+    }
+
+    @Override
+    public byte[] get(String name, long from, int length) throws IOException {
+        byte[] other = replaced.get(name);
+        return other == null
+                ? backup.get(name, from, length)
+                : Arrays.copyOfRange(other, (int) from, (int) from + length);
+    }
+
+    @Override
+    public void put(String name, Path content) throws IOException {
+        throw new IOException("a restore doesn't write to the backup");
+    }
+
+    @Override
+    public void delete(String name) throws IOException {
+        throw new IOException("a restore doesn't write to the backup");
+    }
+
+    @Override
+    public boolean isConcurrent() {
+        return backup.isConcurrent();
+    }
+}

@@ -1,0 +1,71 @@
+package dev.tidemark.tier.backup;
+
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The marker file that lists the streams which a backup's last run hasn't completed. A run writes the file before it
+ * copies, and removes it when all streams are complete. Each line has a stream's folder, a tab, and the stream's name.
+ * Calls block.
+ */
+public final class UnfinishedRunFile {
+    private static final String NOTE = "unfinished-run.txt";
+    private static final int NAMED_MAX = 100;
+
+    private UnfinishedRunFile() {}
+
+    /** Replaces the list of incomplete streams; an empty list removes the file. */
+    public static void lacks(ObjectStore backup, Collection<StreamId> streams) throws IOException {
+        if (streams.isEmpty()) {
+            backup.delete(NOTE);
+            return;
+        }
+        String lines = streams.stream()
+                .map(stream ->
+                        StreamObjects.of(stream).folder() + "\t" + stream.name().value() + "\n")
+                .collect(Collectors.joining());
+        backup.putText(NOTE, lines, Files.createTempFile("tidemark", ".txt"));
+    }
+
+    /** A warning if the last run was interrupted or incomplete. */
+    public static Optional<String> warning(ObjectStore backup) throws IOException {
+        List<ObjectStore.Stored> notes = backup.list(NOTE);
+        if (notes.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<StreamObjects> recorded = backup.list(StreamObjects.ROOT).stream()
+                .map(ObjectStore.Stored::name)
+                .filter(StreamObjects::isRecord)
+                .map(StreamObjects::owning)
+                .collect(Collectors.toSet());
+        byte[] note =
+                backup.get(notes.get(0).name(), 0, Math.toIntExact(notes.get(0).bytes()));
+        List<String> missing = new ArrayList<>();
+        List<String> older = new ArrayList<>();
+        new String(note, StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.split("\t", 2))
+                .forEach(parts -> (recorded.contains(new StreamObjects(parts[0])) ? older : missing)
+                        .add(Problem.visible(parts[parts.length - 1])));
+        return Optional.of("warning: the last run of this backup was interrupted or incomplete"
+                + named("missing streams", missing) + named("streams that may lack events or groups", older));
+    }
+
+    private static String named(String what, List<String> names) {
+        String more = names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more in " + NOTE : "";
+        return names.isEmpty()
+                ? ""
+                : "; " + what + ": " + String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size()))) + more;
+    }
+}
