@@ -94,9 +94,9 @@ final class Tokens {
     // ---- the file
 
     /** The good entries of a file. {@code told} gets a sentence for each other one. */
-    static List<Entry> parse(String file, Consumer<String> told) {
+    static List<Entry> parse(String file, Consumer<String> reported) {
         String pasted = WholeText.pasted(file);
-        Consumer<String> leftOut = reason -> told.accept(reason + pasted);
+        Consumer<String> leftOut = reason -> reported.accept(reason + pasted);
         TokensText text = new TokensText(file);
         text.strayLines().stream()
                 .findFirst()

@@ -29,10 +29,10 @@ public final class AdoptVerticle extends VerticleBase {
      */
     public record Ports(
             SourceLink.Connector connector,
-            AdoptedWriter takeIn,
+            AdoptedWriter adoptedWriter,
             History history,
             KeyFinder.Listener found,
-            IgnoredKeys left,
+            IgnoredKeys ignored,
             SafeMark safe,
             Clock clock,
             String ownPrefix,
@@ -50,13 +50,19 @@ public final class AdoptVerticle extends VerticleBase {
     public Future<?> start() {
         EventLoop loop = loops.loop();
         Adopter made = new Adopter(
-                ports.connector, ports.takeIn, ports.history, ports.safe, ports.clock, loop, ports.eventBytesMax);
+                ports.connector,
+                ports.adoptedWriter,
+                ports.history,
+                ports.safe,
+                ports.clock,
+                loop,
+                ports.eventBytesMax);
         adopter = made;
         if (!rules.isEmpty()) {
             KeyFinder search = new KeyFinder(
                     source,
                     rules,
-                    key -> made.has(key) || key.startsWith(ports.ownPrefix) || ports.left.has(source, key),
+                    key -> made.has(key) || key.startsWith(ports.ownPrefix) || ports.ignored.has(source, key),
                     ports.found,
                     loop);
             finder = search;

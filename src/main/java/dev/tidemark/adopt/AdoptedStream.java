@@ -102,16 +102,16 @@ final class AdoptedStream {
     /** Initializes the state from the end of the opened stream, and returns the position at which reading continues. */
     ReadPosition opened(AdoptedWriter.Opened end, KeyStateWriter its) {
         AdoptedWriter.Entry newest = end.newest();
-        AdoptedKeyState note = end.note();
-        unseen = newest == null && note == null;
+        AdoptedKeyState keyState = end.keyState();
+        unseen = newest == null && keyState == null;
         inherited = !end.isNew() && end.afterKill();
-        inDoubt = !end.isNew() && end.inDoubt() && (note == null || note.isCopy());
+        inDoubt = !end.isNew() && end.inDoubt() && (keyState == null || keyState.isCopy());
         // The kill came after a fold, and before the key's state was stored.
-        inDoubt |= inherited && note != null && !note.isCopy() && note.isOvertakenBy(end.reached());
+        inDoubt |= inherited && keyState != null && !keyState.isCopy() && keyState.isOvertakenBy(end.reached());
         ReadPosition opened = unseen ? origin.start() : ReadPosition.after(newest);
-        if (note != null && newest == null) {
-            opened = ReadPosition.after(null, note.began());
-            metrics.trimmedBefore = EntryCount.isKnownThrough(note.began()) ? note.began() : -1;
+        if (keyState != null && newest == null) {
+            opened = ReadPosition.after(null, keyState.began());
+            metrics.trimmedBefore = EntryCount.isKnownThrough(keyState.began()) ? keyState.began() : -1;
         }
         readPosition = opened;
         stateWriter = its;
@@ -119,8 +119,8 @@ final class AdoptedStream {
                         end.reached(),
                         newest == null ? 0 : newest.ordinal(),
                         end.once(),
-                        note == null ? null : note.uncountedAfter())
-                .owing(note == null ? Position.ZERO : note.owed());
+                        keyState == null ? null : keyState.uncountedAfter())
+                .owing(keyState == null ? Position.ZERO : keyState.owed());
         // The first trim made the group, and there was one as soon as something was archived.
         grouped = opened.anchor() != null && wantsGroup();
         return opened;

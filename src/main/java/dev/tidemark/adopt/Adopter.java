@@ -45,7 +45,7 @@ public final class Adopter implements SourceLink.Listener {
     private final Clock clock;
     private final EventLoop loop;
     private final PollQueue queue;
-    private final KeyTrimmer trims;
+    private final KeyTrimmer trimmer;
 
     /** By key. Changed only on the loop. */
     private final Map<String, AdoptedStream> byKey = new ConcurrentHashMap<>();
@@ -73,18 +73,18 @@ public final class Adopter implements SourceLink.Listener {
      */
     public Adopter(
             SourceLink.Connector connector,
-            AdoptedWriter takeIn,
+            AdoptedWriter adoptedWriter,
             History history,
             SafeMark safe,
             Clock clock,
             EventLoop loop,
             int eventBytesMax) {
         this.connector = connector;
-        this.reader = new KeyReader(takeIn, history, clock, loop, eventBytesMax);
+        this.reader = new KeyReader(adoptedWriter, history, clock, loop, eventBytesMax);
         this.clock = clock;
         this.loop = loop;
         this.queue = new PollQueue(clock, loop, this::pump);
-        this.trims = new KeyTrimmer(safe, clock);
+        this.trimmer = new KeyTrimmer(safe, clock);
     }
 
     // ---- any thread ----
@@ -191,7 +191,7 @@ public final class Adopter implements SourceLink.Listener {
         stream.completeWaiters(false);
         byId.remove(stream.stream.id(), stream);
         queue.remove(stream);
-        trims.forget(stream);
+        trimmer.forget(stream);
     }
 
     /** Records that the archive has everything up to {@code watermark}. Called after each fold. */
@@ -316,12 +316,12 @@ public final class Adopter implements SourceLink.Listener {
         }
         link = open;
         reconnectMs = RECONNECT_MS_MIN;
-        List<String> told = new ArrayList<>(open.warnings());
+        List<String> reported = new ArrayList<>(open.warnings());
         if (!open.untracked().isEmpty()) {
-            told.add("keys are polled by time, which costs more and is slower: " + open.untracked());
-            LOG.warn("{}", told.get(told.size() - 1));
+            reported.add("keys are polled by time, which costs more and is slower: " + open.untracked());
+            LOG.warn("{}", reported.get(reported.size() - 1));
         }
-        warnings = List.copyOf(told);
+        warnings = List.copyOf(reported);
         allChanged();
         if (finder != null) {
             finder.connected(open);
@@ -443,13 +443,13 @@ public final class Adopter implements SourceLink.Listener {
             return;
         }
         boolean more = ended.result();
-        AdoptionMetrics figures = stream.metrics;
+        AdoptionMetrics metrics = stream.metrics;
         if (stream.backlog.isFull()) {
-            figures.is(State.PAUSED, AdoptionStatus.ARCHIVE_IS_BEHIND);
+            metrics.is(State.PAUSED, AdoptionStatus.ARCHIVE_IS_BEHIND);
         } else if (more) {
-            figures.is(State.CATCHING_UP, "");
+            metrics.is(State.CATCHING_UP, "");
         } else if (!stream.stopped && !stream.isKeyAbsent) {
-            figures.is(open.untracked().isEmpty() ? State.LIVE : State.TIMED, open.untracked());
+            metrics.is(open.untracked().isEmpty() ? State.LIVE : State.TIMED, open.untracked());
         }
         if (more) {
             queue.add(stream);
@@ -471,14 +471,14 @@ public final class Adopter implements SourceLink.Listener {
     private void trim(AdoptedStream stream) {
         SourceLink open = link;
         if (open != null) {
-            trims.trim(stream, open);
+            trimmer.trim(stream, open);
         }
     }
 
     /** Trims again the keys in which time or a consumer group may have made room. Schedules a full poll of keys that have had only short polls for a while. */
     private void tick() {
         if (!stopped) {
-            trims.left().forEach(this::trim);
+            trimmer.left().forEach(this::trim);
             long nowNs = clock.monotonicNs();
             List<AdoptedStream> due = byKey.values().stream()
                     .filter(stream -> stream.shortPolls > 0 && nowNs - stream.fullPollNs >= FULL_NS && !stream.polling)

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 final class KeyReader {
     private static final Logger LOG = LoggerFactory.getLogger(KeyReader.class);
 
-    private final AdoptedWriter takeIn;
+    private final AdoptedWriter adoptedWriter;
     /** Number of short polls of a busy key before a full one, which also reads the consumer groups. */
     private static final int SHORT_POLLS_MAX = 15;
 
@@ -43,8 +43,8 @@ final class KeyReader {
     /** Keys that a rule found, and that were gone at the first poll. */
     final LongAdder goneKeys = new LongAdder();
 
-    KeyReader(AdoptedWriter takeIn, History history, Clock clock, EventLoop loop, int eventBytesMax) {
-        this.takeIn = takeIn;
+    KeyReader(AdoptedWriter adoptedWriter, History history, Clock clock, EventLoop loop, int eventBytesMax) {
+        this.adoptedWriter = adoptedWriter;
         this.history = history;
         this.clock = clock;
         this.loop = loop;
@@ -55,9 +55,10 @@ final class KeyReader {
     Future<Boolean> poll(AdoptedStream stream, SourceLink link) {
         ReadPosition at = stream.readPosition;
         if (at == null) {
-            return takeIn.open(stream.stream).compose(end -> {
-                KeyStateWriter notes = new KeyStateWriter(takeIn, loop, stream.stream, end.reached(), end.note());
-                return pollAll(stream, link, stream.opened(end, notes));
+            return adoptedWriter.open(stream.stream).compose(end -> {
+                KeyStateWriter stateWriter =
+                        new KeyStateWriter(adoptedWriter, loop, stream.stream, end.reached(), end.keyState());
+                return pollAll(stream, link, stream.opened(end, stateWriter));
             });
         }
         Anchor anchor = at.anchor();
@@ -67,17 +68,17 @@ final class KeyReader {
         shortPolls.increment();
         stream.shortPolls++;
         return link.readBrief(stream.key, anchor.id(), stream.pageEntries())
-                .compose(answer -> {
-                    PollResult verdict = PollRules.ofShortPoll(at, answer);
-                    return answer == null || verdict.kind() != PollResult.Kind.TAKE
+                .compose(response -> {
+                    PollResult result = PollRules.ofShortPoll(at, response);
+                    return response == null || result.kind() != PollResult.Kind.TAKE
                             ? pollAll(stream, link, at)
-                            : take(stream, verdict, answer);
+                            : take(stream, result, response);
                 })
                 .recover(error -> isOfOtherType(error) ? pollAll(stream, link, at) : Future.failedFuture(error));
     }
 
     private static boolean isOfOtherType(Throwable error) {
-        return error instanceof LiveLogException answer && answer.kind() == LiveLogException.Kind.WRONG_KEY;
+        return error instanceof LiveLogException response && response.kind() == LiveLogException.Kind.WRONG_KEY;
     }
 
     private Future<Boolean> pollAll(AdoptedStream stream, SourceLink link, ReadPosition at) {
@@ -85,19 +86,20 @@ final class KeyReader {
         Position from = anchor == null ? null : anchor.id();
         fullPolls.increment();
         Future<Boolean> polled = link.readFull(stream.key, from, stream.pageEntries())
-                .compose(answer -> {
-                    SourceEntry older = answer != null && PollRules.asksForOlder(at, answer) ? answer.older() : null;
+                .compose(response -> {
+                    SourceEntry older =
+                            response != null && PollRules.asksForOlder(at, response) ? response.older() : null;
                     Future<Boolean> isOurs = older == null
                             ? Future.succeededFuture(false)
                             : history.has(stream.stream, older.id(), older.payload());
                     return isOurs.compose(ours -> {
-                        boolean isOther = stream.grouped && answer != null && !answer.hasGroup(stream.group());
+                        boolean isOther = stream.grouped && response != null && !response.hasGroup(stream.group());
                         ReadPosition known = stream.unseen && stream.inherited
-                                ? Origin.unnoted(answer, stream.stream.createdMs())
+                                ? Origin.unnoted(response, stream.stream.createdMs())
                                 : at;
-                        return findTooLarge(stream, link, answer, anchor)
+                        return findTooLarge(stream, link, response, anchor)
                                 .compose(found ->
-                                        conclude(stream, answer, PollRules.ofKey(known, answer, ours, isOther)));
+                                        conclude(stream, response, PollRules.ofKey(known, response, ours, isOther)));
                     });
                 });
         return polled.recover(error -> isOfOtherType(error)
@@ -110,11 +112,11 @@ final class KeyReader {
      * between the group's position and the anchor.
      */
     private Future<Void> findTooLarge(
-            AdoptedStream stream, SourceLink link, @Nullable SourceKey answer, @Nullable Anchor anchor) {
-        if (stream.knowsTooLarge || answer == null) {
+            AdoptedStream stream, SourceLink link, @Nullable SourceKey response, @Nullable Anchor anchor) {
+        if (stream.knowsTooLarge || response == null) {
             return Future.succeededFuture();
         }
-        Position from = answer.groups().stream()
+        Position from = response.groups().stream()
                 .filter(group -> anchor != null && group.name().equals(stream.group()))
                 .map(SourceKey.Group::delivered)
                 .findFirst()
@@ -140,32 +142,33 @@ final class KeyReader {
         });
     }
 
-    private Future<Boolean> conclude(AdoptedStream stream, @Nullable SourceKey answer, PollResult verdict) {
-        if (answer == null) {
-            return onKeyAbsent(stream, verdict.place(), State.AWAY, AdoptionStatus.NO_KEY + stream.key + " in Redis");
+    private Future<Boolean> conclude(AdoptedStream stream, @Nullable SourceKey response, PollResult result) {
+        if (response == null) {
+            return onKeyAbsent(
+                    stream, result.readPosition(), State.AWAY, AdoptionStatus.NO_KEY + stream.key + " in Redis");
         }
-        if (verdict.kind() == PollResult.Kind.START_ANEW) {
+        if (result.kind() == PollResult.Kind.START_ANEW) {
             return startAnew(stream);
         }
         boolean atStart = stream.unseen;
         LiveStream before = stream.stream;
-        return take(stream, verdict, answer).map(more -> {
+        return take(stream, result, response).map(more -> {
             if (stream.stream.id().equals(before.id())) {
-                recordFullPoll(stream, answer, atStart, verdict);
+                recordFullPoll(stream, response, atStart, result);
             }
             return more;
         });
     }
 
     /** True if new entries reuse the ids of lost entries. Such entries can't continue this history. */
-    private boolean reusesLostIds(AdoptedStream stream, PollResult verdict, SourceKey answer) {
-        boolean wentBack = !verdict.entries().isEmpty() && answer.last().isBefore(stream.progress.owed());
-        return wentBack || !announced(stream, verdict).stream().allMatch(this::isTooLarge);
+    private boolean reusesLostIds(AdoptedStream stream, PollResult result, SourceKey response) {
+        boolean wentBack = !result.entries().isEmpty() && response.last().isBefore(stream.progress.owed());
+        return wentBack || !announced(stream, result).stream().allMatch(this::isTooLarge);
     }
 
     /** The entries that lie within a loss which was reported to readers, such as an entry that was too large before a restart. */
-    private static List<SourceEntry> announced(AdoptedStream stream, PollResult verdict) {
-        return verdict.entries().stream()
+    private static List<SourceEntry> announced(AdoptedStream stream, PollResult result) {
+        return result.entries().stream()
                 .takeWhile(entry -> !entry.id().isAfter(stream.progress.reached()))
                 .toList();
     }
@@ -173,76 +176,77 @@ final class KeyReader {
     private Future<Boolean> startAnew(AdoptedStream stream) {
         return writeBatch(stream, PolledBatch.ofEnd(stream.withoutKey(), Objects.requireNonNull(stream.readPosition)))
                 .compose(ended -> Objects.requireNonNull(stream.stateWriter).flush())
-                .compose(noted -> takeIn.startAnew(stream.stream))
+                .compose(noted -> adoptedWriter.startAnew(stream.stream))
                 .map(next -> {
                     LOG.info("{} was written anew in Redis: its ids begin again, and so does the stream", stream.key);
-                    stream.startedAnew(next, new KeyStateWriter(takeIn, loop, next, Position.ZERO, null));
+                    stream.startedAnew(next, new KeyStateWriter(adoptedWriter, loop, next, Position.ZERO, null));
                     return true;
                 });
     }
 
     /** Handles a key that is missing or isn't a stream: records any loss, and waits for the key's next change. */
-    private Future<Boolean> onKeyAbsent(AdoptedStream stream, ReadPosition place, State state, String why) {
+    private Future<Boolean> onKeyAbsent(AdoptedStream stream, ReadPosition readPosition, State state, String why) {
         // The lowest id stands for the entries of a key that a rule saw, and nobody read.
         boolean wentUnread = stream.unseen && stream.origin.sawKey(stream.inherited);
         Progress progress = wentUnread ? stream.progress.owing(Position.ZERO.next()) : stream.withoutKey();
-        return writeBatch(stream, PolledBatch.ofEnd(progress, place)).map(told -> {
+        return writeBatch(stream, PolledBatch.ofEnd(progress, readPosition)).map(reported -> {
             goneKeys.add(wentUnread ? 1 : 0);
             stream.isKeyAbsent = true;
             stream.metrics.behind = 0;
             stream.metrics.is(state, why);
-            takeIn.foldSoon(stream.stream);
+            adoptedWriter.foldSoon(stream.stream);
             return false;
         });
     }
 
-    private void recordFullPoll(AdoptedStream stream, SourceKey answer, boolean atStart, PollResult verdict) {
-        AdoptionMetrics figures = stream.metrics;
+    private void recordFullPoll(AdoptedStream stream, SourceKey response, boolean atStart, PollResult result) {
+        AdoptionMetrics metrics = stream.metrics;
         stream.needsFullPoll = false;
         stream.shortPolls = 0;
         stream.fullPollNs = clock.monotonicNs();
-        stream.grouped = answer.hasGroup(stream.group());
-        figures.length = answer.length();
-        if (atStart && answer.counts()) {
-            figures.trimmedBefore = verdict.place().ordinal();
+        stream.grouped = response.hasGroup(stream.group());
+        metrics.length = response.length();
+        if (atStart && response.counts()) {
+            metrics.trimmedBefore = result.readPosition().ordinal();
         }
         long next = Objects.requireNonNull(stream.readPosition).next();
-        if (!answer.page().full()) {
-            figures.atEnd(next - answer.length(), clock.monotonicNs());
-        } else if (answer.counts() && EntryCount.isKnown(next)) {
-            figures.behind = Math.max(1, EntryCount.since(next, answer.added()) + 1);
+        if (!response.page().full()) {
+            metrics.atEnd(next - response.length(), clock.monotonicNs());
+        } else if (response.counts() && EntryCount.isKnown(next)) {
+            metrics.behind = Math.max(1, EntryCount.since(next, response.added()) + 1);
         } else {
-            figures.behind =
-                    Math.max(1, answer.length() - answer.page().entries().size());
+            metrics.behind =
+                    Math.max(1, response.length() - response.page().entries().size());
         }
     }
 
     // ---- writing to the stream ----
 
-    private Future<Boolean> take(AdoptedStream stream, PollResult verdict, SourceKey answer) {
-        if (reusesLostIds(stream, verdict, answer)) {
+    private Future<Boolean> take(AdoptedStream stream, PollResult result, SourceKey response) {
+        if (reusesLostIds(stream, result, response)) {
             return startAnew(stream);
         }
-        SourceKey.Page page = answer.page();
+        SourceKey.Page page = response.page();
         stream.isKeyAbsent = false;
         stream.read(page.entries());
-        verdict.entries().stream().filter(this::isTooLarge).forEach(entry -> refuse(stream, entry));
-        List<SourceEntry> announced = announced(stream, verdict);
+        result.entries().stream().filter(this::isTooLarge).forEach(entry -> refuse(stream, entry));
+        List<SourceEntry> announced = announced(stream, result);
         if (!announced.isEmpty()) {
             stream.readPosition =
                     ReadPosition.after(Anchor.of(announced.get(announced.size() - 1)), stream.progress.ordinal());
             return Future.succeededFuture(true);
         }
         if (stream.progress.ordinal() == 0) {
-            Objects.requireNonNull(stream.stateWriter).begins(verdict.place().ordinal());
+            Objects.requireNonNull(stream.stateWriter)
+                    .begins(result.readPosition().ordinal());
         }
-        return writeBatch(stream, PolledBatch.of(stream.progress, verdict, answer, this::isTooLarge))
+        return writeBatch(stream, PolledBatch.of(stream.progress, result, response, this::isTooLarge))
                 .map(taken -> {
                     // An estimate until the next full poll reads the length.
-                    stream.metrics.length += verdict.entries().size();
+                    stream.metrics.length += result.entries().size();
                     stream.metrics.behind = page.full()
                             ? Math.max(
-                                    1, stream.metrics.behind - verdict.entries().size())
+                                    1, stream.metrics.behind - result.entries().size())
                             : 0;
                     if (!page.unfit().isEmpty()) {
                         stream.stopped = true;
@@ -262,7 +266,7 @@ final class KeyReader {
     private void foldInTime(AdoptedStream stream) {
         long marginMs = stream.metrics.margin.ms();
         if (marginMs / 4 <= (clock.monotonicNs() - stream.foldedNs) / 1_000_000) {
-            takeIn.foldSoon(stream.stream);
+            adoptedWriter.foldSoon(stream.stream);
         }
     }
 
@@ -284,21 +288,21 @@ final class KeyReader {
     }
 
     /** Writes a poll's entries and losses to the stream. If that fails, the next poll finds the same again. */
-    private Future<Void> writeBatch(AdoptedStream stream, PolledBatch handover) {
-        List<AdoptedWriter.Entry> entries = handover.entries;
-        Future<Long> taken = entries.isEmpty() && handover.losses.isEmpty()
+    private Future<Void> writeBatch(AdoptedStream stream, PolledBatch batch) {
+        List<AdoptedWriter.Entry> entries = batch.entries;
+        Future<Long> taken = entries.isEmpty() && batch.losses.isEmpty()
                 ? Future.succeededFuture(0L)
-                : takeIn.write(stream.stream, entries, handover.losses);
+                : adoptedWriter.write(stream.stream, entries, batch.losses);
         return taken.map(unfolded -> {
-            long lost = handover.losses.stream()
+            long lost = batch.losses.stream()
                     .mapToLong(loss -> loss.ordinals().lostEvents())
                     .sum();
             lostEvents.add(lost);
             stream.metrics.lost(lost);
             stream.unseen = false;
             stream.inDoubt = false;
-            stream.readPosition = handover.place;
-            stream.progress = handover.progress;
+            stream.readPosition = batch.readPosition;
+            stream.progress = batch.progress;
             if (!entries.isEmpty()) {
                 stream.backlog.taken(
                         entries.get(entries.size() - 1).id(),
@@ -307,7 +311,7 @@ final class KeyReader {
                                 .sum(),
                         unfolded);
             }
-            Objects.requireNonNull(stream.stateWriter).taken(handover);
+            Objects.requireNonNull(stream.stateWriter).taken(batch);
             return null;
         });
     }

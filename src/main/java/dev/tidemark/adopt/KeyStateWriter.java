@@ -22,7 +22,7 @@ final class KeyStateWriter {
     /** Time until a loss is archived, and until a failed write is tried again. A key may lose entries with each poll. */
     private static final long DELAY_MS = 1_000;
 
-    private final AdoptedWriter takeIn;
+    private final AdoptedWriter adoptedWriter;
     private final EventLoop loop;
     private final LiveStream stream;
 
@@ -57,12 +57,12 @@ final class KeyStateWriter {
     private boolean ended;
 
     KeyStateWriter(
-            AdoptedWriter takeIn,
+            AdoptedWriter adoptedWriter,
             EventLoop loop,
             LiveStream stream,
             Position archived,
             @Nullable AdoptedKeyState stored) {
-        this.takeIn = takeIn;
+        this.adoptedWriter = adoptedWriter;
         this.loop = loop;
         this.stream = stream;
         this.archived = archived;
@@ -78,10 +78,10 @@ final class KeyStateWriter {
     }
 
     /** Records a batch that was written to the stream. */
-    void taken(PolledBatch handover) {
-        Progress now = handover.progress;
+    void taken(PolledBatch batch) {
+        Progress now = batch.progress;
         // The events within a loss may be archived before it, and then the next process has to find it again.
-        Position open = now.uncountedAfter() == null ? handover.deletedAmongEventsAfter() : now.uncountedAfter();
+        Position open = now.uncountedAfter() == null ? batch.deletedAmongEventsAfter() : now.uncountedAfter();
         if (open != null || progress.uncountedAfter() != null) {
             uncountedAfter = uncountedAfter == null ? open : uncountedAfter;
             countedAt = now.uncountedAfter() == null ? now.reached() : Position.MAX;
@@ -90,7 +90,7 @@ final class KeyStateWriter {
         isBusy |= noted.isAfter(archived) && now.owed().isAfter(noted);
         begun = true;
         progress = now;
-        lostThrough = handover.endsWithLoss() ? now.reached() : lostThrough;
+        lostThrough = batch.endsWithLoss() ? now.reached() : lostThrough;
         write();
         flushSoon();
     }
@@ -135,11 +135,11 @@ final class KeyStateWriter {
         writing = true;
         // A later entry that is still there would prove nothing of an earlier one that is gone.
         Position owed = stored != null && isProof(stored.owed()) ? stored.owed() : progress.owed();
-        AdoptedKeyState note =
+        AdoptedKeyState keyState =
                 new AdoptedKeyState(began, Position.max(owed, archived), uncountedAfter, false, mayGoOn());
-        takeIn.storeKeyState(stream, note).onComplete(written -> {
+        adoptedWriter.storeKeyState(stream, keyState).onComplete(written -> {
             if (written.succeeded()) {
-                stored = note;
+                stored = keyState;
                 writeAgain();
             } else {
                 LOG.debug("the note of {} can't be written now", stream.name(), written.cause());
@@ -165,11 +165,11 @@ final class KeyStateWriter {
         Position through = lostThrough;
         long ordinal = began;
         Future<Void> folded = through.isAfter(archived)
-                ? takeIn.foldAll(stream).onSuccess(done -> archived(through))
+                ? adoptedWriter.foldAll(stream).onSuccess(done -> archived(through))
                 : Future.succeededFuture();
         return !endsAreOutdated()
                 ? folded
-                : folded.compose(done -> takeIn.recordEnds(stream, ordinal, through))
+                : folded.compose(done -> adoptedWriter.recordEnds(stream, ordinal, through))
                         .onSuccess(done -> {
                             recordedBegan = ordinal;
                             recordedLoss = through;

@@ -100,9 +100,9 @@ final class KeyTrimmer {
         stream.grouped = true;
         stream.metrics.trimmed(outcome.removed());
         stream.metrics.blockedBy(outcome.blockingGroup(), clock.wallMs());
-        List<String> told = left.getOrDefault(stream, List.of());
+        List<String> reported = left.getOrDefault(stream, List.of());
         for (String passed : outcome.passedOver()) {
-            if (!told.contains(passed)) {
+            if (!reported.contains(passed)) {
                 LOG.warn(
                         "{} is trimmed up to {}, though a consumer group has entries to read (its name, and the last id"
                                 + " that it has): {}",

@@ -8,11 +8,11 @@ import java.util.List;
  * The outcome of a poll.
  *
  * @param kind the action to take
- * @param place the position from which reading continues: the first of the entries gets its next ordinal
+ * @param readPosition the position from which reading continues: the first of the entries gets its next ordinal
  * @param entries new entries to take
  * @param gone number of entries that were removed unread among them, after them, or among earlier pages that were too full to count
  */
-record PollResult(Kind kind, ReadPosition place, List<SourceEntry> entries, long gone) {
+record PollResult(Kind kind, ReadPosition readPosition, List<SourceEntry> entries, long gone) {
     enum Kind {
         /** Take the entries, if there are any. */
         TAKE,
@@ -24,19 +24,19 @@ record PollResult(Kind kind, ReadPosition place, List<SourceEntry> entries, long
         START_ANEW
     }
 
-    static PollResult only(Kind kind, ReadPosition place) {
-        return new PollResult(kind, place, List.of(), 0);
+    static PollResult only(Kind kind, ReadPosition readPosition) {
+        return new PollResult(kind, readPosition, List.of(), 0);
     }
 
     /** The ordinal of an entry. */
     long ordinal(int index) {
-        return EntryCount.plus(place.next(), index);
+        return EntryCount.plus(readPosition.next(), index);
     }
 
     /** The read position after the entries. */
     ReadPosition end() {
         if (entries.isEmpty()) {
-            return gone == 0 ? place : place.with(EntryCount.plus(place.next(), gone), true);
+            return gone == 0 ? readPosition : readPosition.with(EntryCount.plus(readPosition.next(), gone), true);
         }
         int last = entries.size() - 1;
         ReadPosition end = ReadPosition.after(Anchor.of(entries.get(last)), ordinal(last));

@@ -29,7 +29,7 @@ final class PolledBatch {
     final List<Loss> losses = new ArrayList<>();
 
     /** The read position and the progress once the stream has this batch. */
-    ReadPosition place;
+    ReadPosition readPosition;
 
     Progress progress;
 
@@ -40,8 +40,8 @@ final class PolledBatch {
     /** True if an entry among the new ones was deleted and is no loss, as before the adoption. Redis names it in place of a lower one. */
     private boolean passesDeleted;
 
-    private PolledBatch(Progress before, ReadPosition place) {
-        this.place = place;
+    private PolledBatch(Progress before, ReadPosition readPosition) {
+        this.readPosition = readPosition;
         progress = before;
         reachedBefore = before.reached();
         reached = reachedBefore;
@@ -49,33 +49,33 @@ final class PolledBatch {
     }
 
     /** The batch for a key that is gone or was replaced: the entries that are still owed will never come. */
-    static PolledBatch ofEnd(Progress before, ReadPosition place) {
-        PolledBatch handover = new PolledBatch(before, place);
+    static PolledBatch ofEnd(Progress before, ReadPosition readPosition) {
+        PolledBatch batch = new PolledBatch(before, readPosition);
         if (before.isOwed()) {
-            long last = EntryCount.unknown(Math.max(before.ordinal(), place.next()));
-            handover.lose(place.ordinal(), last, handover.lastCount(), before.owed());
-            handover.place = new ReadPosition(place.anchor(), last, last + 1, false, true, true);
-            handover.progress = new Progress(handover.reached, last, before.owed(), null);
+            long last = EntryCount.unknown(Math.max(before.ordinal(), readPosition.next()));
+            batch.lose(readPosition.ordinal(), last, batch.lastCount(), before.owed());
+            batch.readPosition = new ReadPosition(readPosition.anchor(), last, last + 1, false, true, true);
+            batch.progress = new Progress(batch.reached, last, before.owed(), null);
         }
-        return handover;
+        return batch;
     }
 
-    /** @param verdict its entries lie above all that the stream has reached */
-    static PolledBatch of(Progress before, PollResult verdict, SourceKey key, Predicate<SourceEntry> isTooLarge) {
-        PolledBatch handover = new PolledBatch(before, verdict.end());
-        if (!verdict.entries().isEmpty()) {
-            handover.take(verdict, key, isTooLarge);
+    /** @param result its entries lie above all that the stream has reached */
+    static PolledBatch of(Progress before, PollResult result, SourceKey key, Predicate<SourceEntry> isTooLarge) {
+        PolledBatch batch = new PolledBatch(before, result.end());
+        if (!result.entries().isEmpty()) {
+            batch.take(result, key, isTooLarge);
         } else if (key.page().full()) {
-            return handover;
-        } else if (handover.place.lost() && key.last().isAfter(before.reached())) {
-            ReadPosition end = handover.place;
-            handover.lose(end.ordinal(), end.next() - 1, handover.lastCount(), key.last());
-            handover.place = ReadPosition.after(end.anchor(), end.next() - 1);
+            return batch;
+        } else if (batch.readPosition.lost() && key.last().isAfter(before.reached())) {
+            ReadPosition end = batch.readPosition;
+            batch.lose(end.ordinal(), end.next() - 1, batch.lastCount(), key.last());
+            batch.readPosition = ReadPosition.after(end.anchor(), end.next() - 1);
         } else if (before.isOwed()) {
-            return ofEnd(before, handover.place);
+            return ofEnd(before, batch.readPosition);
         }
-        handover.conclude(key);
-        return handover;
+        batch.conclude(key);
+        return batch;
     }
 
     /** True if no entry follows the last loss. */
@@ -96,11 +96,11 @@ final class PolledBatch {
                 .orElse(passesDeleted ? reachedBefore : null);
     }
 
-    private void take(PollResult verdict, SourceKey key, Predicate<SourceEntry> isTooLarge) {
-        List<SourceEntry> fresh = verdict.entries();
+    private void take(PollResult result, SourceKey key, Predicate<SourceEntry> isTooLarge) {
+        List<SourceEntry> fresh = result.entries();
         Position first = fresh.get(0).id();
-        ReadPosition from = verdict.place();
-        if (!from.lost() && verdict.gone() == 0 && passesOwed(first, key)) {
+        ReadPosition from = result.readPosition();
+        if (!from.lost() && result.gone() == 0 && passesOwed(first, key)) {
             long counted = from.next();
             from = from.with(
                     EntryCount.isKnown(counted) ? EntryCount.known(counted, counted) : EntryCount.unknown(counted),
@@ -111,12 +111,12 @@ final class PolledBatch {
         Position aboveEarlier = first.previous().isAfter(reached) ? first.previous() : first;
         Position goneThrough = key.hasDeletedAbove(reached) ? Objects.requireNonNull(key.deleted()) : aboveEarlier;
         boolean anchorIsThere = key.page().entries().size() > fresh.size();
-        boolean isNamed = verdict.gone() == 1 && anchorIsThere && start.equals(reached);
+        boolean isNamed = result.gone() == 1 && anchorIsThere && start.equals(reached);
         if (from.lost()) {
             lose(from.ordinal(), from.next() - 1, start, start.equals(reached) ? first.previous() : aboveEarlier);
         }
         long next = from.next();
-        long gone = verdict.gone();
+        long gone = result.gone();
         passesDeleted = gone == 0 && key.hasDeletedAbove(first);
         for (int i = 0; i <= fresh.size(); i++) {
             SourceEntry entry = i < fresh.size() ? fresh.get(i) : null;
@@ -131,7 +131,7 @@ final class PolledBatch {
                 next = EntryCount.plus(next, 1);
             }
         }
-        place = ReadPosition.after(Anchor.of(fresh.get(fresh.size() - 1)), ordinal);
+        readPosition = ReadPosition.after(Anchor.of(fresh.get(fresh.size() - 1)), ordinal);
     }
 
     /** True if an entry that the key had is gone, and Redis's counter won't reveal that. */

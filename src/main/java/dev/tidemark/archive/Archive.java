@@ -334,8 +334,9 @@ public final class Archive implements AutoCloseable {
         // A fault may end without a change of the folder, as when a file becomes readable again.
         quickChecks
                 .entrySet()
-                .removeIf(look ->
-                        look.getValue().hasFaults() && !look.getValue().isUnfinished() && isIdle.test(look.getKey()));
+                .removeIf(check -> check.getValue().hasFaults()
+                        && !check.getValue().isUnfinished()
+                        && isIdle.test(check.getKey()));
     }
 
     public static Path folderOf(Path root, StreamId id) {

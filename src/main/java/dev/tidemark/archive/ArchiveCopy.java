@@ -171,16 +171,20 @@ public final class ArchiveCopy {
      * @throws ArchiveException if the archive can't be read
      */
     public Part next(int bytes) {
-        PartBuilder taken = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
-        if (totals != null && taken.lacksSome && hasLeft(last.next())) {
-            taken = new PartBuilder(bytes);
+        PartBuilder builder = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
+        if (totals != null && builder.lacksSome && hasLeft(last.next())) {
+            builder = new PartBuilder(bytes);
         }
-        if (taken.wholeCount > 0) {
-            totals = taken.totals;
-            last = taken.last;
+        if (builder.wholeCount > 0) {
+            totals = builder.totals;
+            last = builder.last;
         }
         return new Part(
-                Blanking.of(taken.whole(), erasure), taken.wholeCount, taken.first, taken.last, taken.blockBytes);
+                Blanking.of(builder.whole(), erasure),
+                builder.wholeCount,
+                builder.first,
+                builder.last,
+                builder.blockBytes);
     }
 
     /**
@@ -193,34 +197,34 @@ public final class ArchiveCopy {
 
     private PartBuilder take(ReaderLease lease, int bytes) {
         ExcerptAddress start = new ArchiveSearch(lease).startAfter(last);
-        PartBuilder taken = new PartBuilder(bytes);
+        PartBuilder builder = new PartBuilder(bytes);
         ArchiveTotals known = totals;
         boolean counted = known != null;
-        taken.totals = known == null ? totalsBefore(lease, start) : known.copy();
+        builder.totals = known == null ? totalsBefore(lease, start) : known.copy();
         ArchiveTotals pruned = known == null && last.equals(Position.ZERO) ? archive.beforeLostFiles() : null;
         if (pruned != null) {
             // Readers assume that everything before a copy's first waypoint was pruned, so the lost files need a hole.
-            taken.totals = pruned.copy();
-            taken.hole = true;
+            builder.totals = pruned.copy();
+            builder.hole = true;
         }
-        taken.totals.cycle = start.cycle();
+        builder.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
         var unused = reader.takeHole();
         lease.find(start, excerpt -> {
             if (excerpt.hasEvents() && excerpt.compareKey(last) > 0 && isBeyond(excerpt.firstKey())) {
                 return true;
             }
-            taken.hole |= reader.takeHole();
+            builder.hole |= reader.takeHole();
             if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
-                take(excerpt, taken, counted);
+                take(excerpt, builder, counted);
             } else {
                 // Split the block into events: blocks aren't wanted, or the copy begins inside this one.
-                excerpt.eachPart(event -> take(event, taken, counted));
+                excerpt.eachPart(event -> take(event, builder, counted));
             }
-            return taken.isLarge();
+            return builder.isLarge();
         });
-        taken.dropAfterLastEvent();
-        return taken;
+        builder.dropAfterLastEvent();
+        return builder;
     }
 
     private boolean isBeyond(Position event) {
@@ -231,43 +235,45 @@ public final class ArchiveCopy {
     }
 
     /** @param counted true if the totals have everything up to {@link #last} already */
-    private void take(Excerpt excerpt, PartBuilder taken, boolean counted) {
+    private void take(Excerpt excerpt, PartBuilder builder, boolean counted) {
         int order = excerpt.compareKey(last);
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
             // The excerpt precedes the part. A read starts early if the position lies inside a block or after a hole.
-            taken.hole = false;
+            builder.hole = false;
             if (excerpt.hasEvents()) {
-                taken.lostThrough = Position.ZERO;
+                builder.lostThrough = Position.ZERO;
             } else if (excerpt.isLost() && otherEnd != null) {
-                taken.lostThrough = Position.max(taken.lostThrough, excerpt.missingThrough());
+                builder.lostThrough = Position.max(builder.lostThrough, excerpt.missingThrough());
             }
             if (!counted) {
-                taken.totals.read(excerpt, 0);
+                builder.totals.read(excerpt, 0);
             }
             return;
         }
-        if (otherEnd != null && taken.count == 0) {
+        if (otherEnd != null && builder.count == 0) {
             // A rebuild from this copy must take all events up to here from the earlier copy.
-            taken.totals.last = Position.max(taken.totals.last, last);
+            builder.totals.last = Position.max(builder.totals.last, last);
         }
-        taken.lacksSome |= taken.hole || (excerpt.isWaypoint() && excerpt.compareKey(taken.totals.last) > 0);
-        hasHole |= taken.lacksSome;
+        builder.lacksSome |= builder.hole || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
+        hasHole |= builder.lacksSome;
         hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
         // The record of this loss stands before the beginning of the copy.
-        taken.hole |= taken.lostThrough.isAfter(last);
-        taken.lostThrough = Position.ZERO;
+        builder.hole |= builder.lostThrough.isAfter(last);
+        builder.lostThrough = Position.ZERO;
         long generation = archive.id().generation().number();
-        if (taken.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || taken.hole)) {
-            codec.waypoint(generation, taken.totals);
-            taken.add(codec.bytes(), codec.length(), taken.totals.last);
+        if (builder.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || builder.hole)) {
+            codec.waypoint(generation, builder.totals);
+            builder.add(codec.bytes(), codec.length(), builder.totals.last);
         }
-        if (taken.hole && !excerpt.isWaypoint() && excerpt.before().isAfter(Position.max(last, taken.totals.last))) {
-            codec.hole(generation, taken.totals, excerpt.before());
-            taken.add(codec.bytes(), codec.length(), excerpt.before());
-            taken.hole = false;
+        if (builder.hole
+                && !excerpt.isWaypoint()
+                && excerpt.before().isAfter(Position.max(last, builder.totals.last))) {
+            codec.hole(generation, builder.totals, excerpt.before());
+            builder.add(codec.bytes(), codec.length(), excerpt.before());
+            builder.hole = false;
         }
-        taken.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
-        taken.take(excerpt);
+        builder.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
+        builder.take(excerpt);
     }
 
     /** The totals before an address: those of the last waypoint, plus the excerpts after that waypoint. */
@@ -296,17 +302,17 @@ public final class ArchiveCopy {
      */
     public Part producers() {
         ArchiveTotals end = totals;
-        PartBuilder taken = new PartBuilder(0);
+        PartBuilder builder = new PartBuilder(0);
         if (end != null && !end.producers.through().equals(Position.ZERO)) {
             Map<Integer, List<StoredRequest>> requests = requests(end.producers);
             requests.replaceAll((stripe, all) -> StoredRequest.withoutOutdated(all));
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
                 codec.producers(part, last);
-                taken.add(codec.bytes(), codec.length(), last);
+                builder.add(codec.bytes(), codec.length(), last);
             }
-            taken.endsHere();
+            builder.endsHere();
         }
-        return new Part(taken.whole(), taken.wholeCount, last, last, 0);
+        return new Part(builder.whole(), builder.wholeCount, last, last, 0);
     }
 
     /**

@@ -99,16 +99,16 @@ public final class ArchiveFaults {
         add(new Fault(stream, file, what, false));
     }
 
-    private void add(Fault trouble) {
+    private void add(Fault fault) {
         synchronized (this) {
             boolean isKnown = faults.stream()
-                    .anyMatch(known -> known.file.equals(trouble.file) && known.stream.equals(trouble.stream));
+                    .anyMatch(known -> known.file.equals(fault.file) && known.stream.equals(fault.stream));
             if (isKnown || faults.size() >= REMEMBERED_MAX) {
                 return;
             }
-            faults.add(trouble);
+            faults.add(fault);
         }
-        LOG.warn("archive of {}: {} {}", trouble.stream, trouble.file, trouble.what);
+        LOG.warn("archive of {}: {} {}", fault.stream, fault.file, fault.what);
     }
 
     /**
@@ -118,10 +118,7 @@ public final class ArchiveFaults {
      */
     public void quickChecked(StreamId stream, Map<String, String> wrong, Predicate<String> isThere) {
         wrong.forEach((file, what) -> add(new Fault(stream, file, what, true)));
-        forget(
-                stream,
-                trouble ->
-                        trouble.byQuickCheck() && !wrong.containsKey(trouble.file()) && isThere.test(trouble.file()));
+        forget(stream, fault -> fault.byQuickCheck() && !wrong.containsKey(fault.file()) && isThere.test(fault.file()));
     }
 
     /**
@@ -130,7 +127,7 @@ public final class ArchiveFaults {
      * @param damaged names of the damaged files
      */
     public void checked(StreamId stream, Set<String> damaged) {
-        forget(stream, trouble -> !damaged.contains(trouble.file()));
+        forget(stream, fault -> !damaged.contains(fault.file()));
     }
 
     /**
@@ -140,22 +137,22 @@ public final class ArchiveFaults {
      */
     public void repaired(StreamId stream, String file, long lost) {
         if (lost == 0) {
-            forget(stream, trouble -> trouble.file().equals(file));
+            forget(stream, fault -> fault.file().equals(file));
         }
     }
 
     /** Drops the troubles of the files older than {@code oldest}, which were pruned. File names sort by time. */
     public void pruned(StreamId stream, String oldest) {
-        forget(stream, trouble -> trouble.file().compareTo(oldest) < 0);
+        forget(stream, fault -> fault.file().compareTo(oldest) < 0);
     }
 
     public void forget(StreamId stream) {
-        forget(stream, trouble -> true);
+        forget(stream, fault -> true);
         filling.remove(stream);
         aside.remove(stream);
     }
 
     private void forget(StreamId stream, Predicate<Fault> which) {
-        faults.removeIf(trouble -> trouble.stream.equals(stream) && which.test(trouble));
+        faults.removeIf(fault -> fault.stream.equals(stream) && which.test(fault));
     }
 }

@@ -21,15 +21,15 @@ public interface CopiedBlocks {
     Address addressAfter(Position position);
 
     @Nullable
-    Address next(Address place);
+    Address next(Address address);
 
     @Nullable
-    Address previous(Address place);
+    Address previous(Address address);
 
     /**
      * The concatenated excerpts of a block; null if the block is damaged.
      *
      * @throws ArchiveException if the copy can't be reached
      */
-    byte @Nullable [] read(Address place);
+    byte @Nullable [] read(Address address);
 }

@@ -132,12 +132,12 @@ public final class CopiedPages {
         ChunkBuilder events = new ChunkBuilder(generation, stripe);
         ForwardPage page =
                 new ForwardPage(events, after, Position.min(through, end), eventsMax, bytesMax, this::loss, sieve);
-        CopiedBlocks.Address place = blocks.addressAfter(after);
+        CopiedBlocks.Address address = blocks.addressAfter(after);
         boolean begun = false;
-        while (place != null && !page.isDone()) {
-            byte[] block = blocks.read(place);
+        while (address != null && !page.isDone()) {
+            byte[] block = blocks.read(address);
             int from = block == null || begun ? 0 : offsetAfter(block, after);
-            boolean oldest = place.isFirst() && from == 0;
+            boolean oldest = address.isFirst() && from == 0;
             boolean good = block != null
                     && each(block, from, one -> {
                         page.take(one, oldest && count == 1);
@@ -147,7 +147,7 @@ public final class CopiedPages {
                 page.passedHole();
             }
             begun = true;
-            place = page.isDone() ? null : blocks.next(place);
+            address = page.isDone() ? null : blocks.next(address);
         }
         return page.end(end);
     }
@@ -162,10 +162,10 @@ public final class CopiedPages {
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position top = Position.min(before, end.next());
         PageStart start = new PageStart(top, from, eventsMax, bytesMax);
-        CopiedBlocks.Address place = blocks.addressAfter(top.previous().previous());
+        CopiedBlocks.Address address = blocks.addressAfter(top.previous().previous());
         boolean found = false;
-        while (place != null && !found) {
-            byte[] block = blocks.read(place);
+        while (address != null && !found) {
+            byte[] block = blocks.read(address);
             boolean good = block != null
                     && each(block, 0, one -> {
                         if (one.firstKey().isBefore(top)) {
@@ -177,7 +177,7 @@ public final class CopiedPages {
                 start.addHole();
             }
             found = start.takeGroup();
-            place = blocks.previous(place);
+            address = blocks.previous(address);
         }
         ArchivePage page = read(start.first().previous(), top.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
         return new ArchivePage(page.events(), page.gaps(), start.hasMore());

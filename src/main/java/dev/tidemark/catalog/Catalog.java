@@ -196,10 +196,10 @@ public final class Catalog {
     /**
      * Sets the listener for changed records.
      *
-     * @param told called, on any thread, with each stream whose record has changed
+     * @param reported called, on any thread, with each stream whose record has changed
      */
-    public void onRevised(Consumer<StreamId> told) {
-        onRevised = told;
+    public void onRevised(Consumer<StreamId> reported) {
+        onRevised = reported;
     }
 
     /** Changes other attributes than the settings. Stores nothing if the record stays the same. */

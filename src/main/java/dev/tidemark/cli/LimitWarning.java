@@ -51,10 +51,10 @@ final class LimitWarning {
             return warnings;
         }
         try {
-            LimitWarning look = new LimitWarning(client, name, nowMs);
+            LimitWarning check = new LimitWarning(client, name, nowMs);
             for (Setting limit : LIMITS) {
                 Object written = changes.get(limit.key());
-                String effect = written == null ? "" : look.effect(limit, (Long) limit.read(written));
+                String effect = written == null ? "" : check.effect(limit, (Long) limit.read(written));
                 if (!effect.isEmpty()) {
                     warnings.add(limit.key() + "=" + written + " " + effect);
                 }

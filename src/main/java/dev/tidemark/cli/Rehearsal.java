@@ -31,9 +31,9 @@ final class Rehearsal {
 
     public static void main(String[] args) throws IOException {
         try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-            Thread answers = new Thread(() -> answer(server), "answers");
-            answers.setDaemon(true);
-            answers.start();
+            Thread responses = new Thread(() -> respond(server), "answers");
+            responses.setDaemon(true);
+            responses.start();
             String url = "http://127.0.0.1:" + server.getLocalPort();
             run("tail", "s", "-n", "1", "--url", url);
             run("tail", "s", "--output", "pretty", "--url", url);
@@ -55,10 +55,10 @@ final class Rehearsal {
         int unused = Main.run(command, nobody);
     }
 
-    private static void answer(ServerSocket server) {
+    private static void respond(ServerSocket server) {
         while (!server.isClosed()) {
             try (Socket client = server.accept()) {
-                answer(client);
+                respond(client);
             } catch (IOException e) {
                 if (!server.isClosed()) {
                     throw new UncheckedIOException(e);
@@ -67,7 +67,7 @@ final class Rehearsal {
         }
     }
 
-    private static void answer(Socket client) throws IOException {
+    private static void respond(Socket client) throws IOException {
         BufferedReader request =
                 new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.ISO_8859_1));
         String path = request.readLine();
@@ -81,7 +81,8 @@ final class Rehearsal {
             int unused = request.read();
         }
         String body = path != null && path.startsWith("GET /v1/streams/") ? EVENTS : JSON;
-        String answer = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
-        client.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
+        String response =
+                "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        client.getOutputStream().write(response.getBytes(StandardCharsets.US_ASCII));
     }
 }

@@ -115,9 +115,9 @@ final class StreamsCommand implements Runnable {
             if (after != null) {
                 query.put("after", after);
             }
-            byte[] answer = call(client, "GET", query, "streams");
+            byte[] response = call(client, "GET", query, "streams");
             try {
-                JsonFields page = JsonFields.of(answer);
+                JsonFields page = JsonFields.of(response);
                 if (page.has("missing_shards")) {
                     // A backup would treat the missing streams as deleted.
                     throw CommandFailure.refused(
@@ -143,8 +143,8 @@ final class StreamsCommand implements Runnable {
     }
 
     static byte[] call(TidemarkClient client, String method, Map<String, String> query, String... path) {
-        try (InputStream answer = client.call(method, query, path)) {
-            return answer.readAllBytes();
+        try (InputStream response = client.call(method, query, path)) {
+            return response.readAllBytes();
         } catch (IOException e) {
             throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
         }
@@ -153,12 +153,12 @@ final class StreamsCommand implements Runnable {
     @Command(description = "Show a stream's settings and where its events are.", mixinStandardHelpOptions = true)
     void show(@Parameters(paramLabel = "NAME", description = "Name of the stream.") String stream) {
         String name = Arguments.stream(stream);
-        byte[] answer = server.ask(client -> call(client, "GET", Map.of(), "streams", name));
-        JsonFields shown = JsonFields.of(answer);
+        byte[] response = server.ask(client -> call(client, "GET", Map.of(), "streams", name));
+        JsonFields shown = JsonFields.of(response);
         print(
                 AdoptedStreamText.isAdopted(shown)
                         ? new AdoptedStreamText(shown).shown()
-                        : JsonText.indent(answer) + "\n");
+                        : JsonText.indent(response) + "\n");
     }
 
     @Command(description = "Create a stream, or change settings of one that exists.", mixinStandardHelpOptions = true)
@@ -265,11 +265,11 @@ final class StreamsCommand implements Runnable {
             throw CommandFailure.refused("nothing was deleted");
         }
         List<String> hints = new CopyOnWriteArrayList<>();
-        byte[] answer = server.askWithHints(hints::add, client -> deleteOne(client, name));
+        byte[] response = server.askWithHints(hints::add, client -> deleteOne(client, name));
         print(stream + ": deleted\n");
         hints.forEach(terminal::note);
-        if (answer.length > 0) {
-            terminal.note(JsonFields.of(answer).text("warning", ""));
+        if (response.length > 0) {
+            terminal.note(JsonFields.of(response).text("warning", ""));
         }
     }
 

@@ -256,10 +256,10 @@ final class VerifyCommand implements Callable<Integer> {
         return names.size();
     }
 
-    private void read(InputStream answer, String url) {
+    private void read(InputStream response, String url) {
         JsonFields end = null;
-        try (answer) {
-            LineReader lines = new LineReader(answer, LINE_BYTES_MAX);
+        try (response) {
+            LineReader lines = new LineReader(response, LINE_BYTES_MAX);
             for (byte[] line = lines.next(); line != null; line = lines.next()) {
                 JsonFields fields = JsonFields.of(line);
                 switch (fields.text("type", "")) {

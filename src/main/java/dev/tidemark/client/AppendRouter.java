@@ -29,7 +29,7 @@ final class AppendRouter {
     private record Checked(Named named, Http node) {}
 
     private final Nodes nodes;
-    private final SharedRequests lanes;
+    private final SharedRequests sharedRequests;
     private final String stream;
     private @Nullable Named named;
     private @Nullable Future<?> check;
@@ -37,9 +37,9 @@ final class AppendRouter {
     // written by the check's thread too
     private volatile @Nullable Checked checked;
 
-    AppendRouter(Nodes nodes, SharedRequests lanes, String stream) {
+    AppendRouter(Nodes nodes, SharedRequests sharedRequests, String stream) {
         this.nodes = nodes;
-        this.lanes = lanes;
+        this.sharedRequests = sharedRequests;
         this.stream = stream;
     }
 
@@ -68,10 +68,11 @@ final class AppendRouter {
     }
 
     private Acknowledgement send(Http node, HttpRequest.Builder request, Duration within) {
-        HttpResponse<byte[]> answer = lanes.onOwnRoute(() -> node.call(request, within));
+        HttpResponse<byte[]> response = sharedRequests.onOwnRoute(() -> node.call(request, within));
         Acknowledgement appended = TidemarkException.parsing(
-                "the server's answer isn't an acknowledgement", () -> Acknowledgement.of(JsonFields.of(answer.body())));
-        HttpHeaders headers = answer.headers();
+                "the server's answer isn't an acknowledgement",
+                () -> Acknowledgement.of(JsonFields.of(response.body())));
+        HttpHeaders headers = response.headers();
         String member = headers.firstValue("Tidemark-Member").orElse(null);
         named = member == null
                 ? null
@@ -102,9 +103,9 @@ final class AppendRouter {
     private void check(Named wanted, Http node, Duration within) {
         Map<String, String> query = Map.of("member", wanted.member, "n", "0", "keys", "true");
         try {
-            byte[] answer = node.call(node.request(query, "streams", stream, "tail"), within)
+            byte[] response = node.call(node.request(query, "streams", stream, "tail"), within)
                     .body();
-            var unused = TailPhases.fields(answer, wanted.generation);
+            var unused = TailPhases.fields(response, wanted.generation);
             checked = new Checked(wanted, node);
         } catch (TidemarkException e) {
             nodes.avoid(node);

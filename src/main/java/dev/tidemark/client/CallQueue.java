@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallQueue {
     private final ProducerState state;
-    private final ProducerResources writing;
+    private final ProducerResources resources;
     private final Predicate<AppendCall> joins;
 
     // guarded by this
@@ -28,9 +28,9 @@ final class CallQueue {
     private volatile @Nullable Thread holder;
 
     /** @param joins false for a call that must have a number of its own */
-    CallQueue(ProducerState state, ProducerResources writing, Predicate<AppendCall> joins) {
+    CallQueue(ProducerState state, ProducerResources resources, Predicate<AppendCall> joins) {
         this.state = state;
-        this.writing = writing;
+        this.resources = resources;
         this.joins = joins;
     }
 
@@ -125,7 +125,7 @@ final class CallQueue {
         }
         if (!offer(batch)) {
             // The server may announce shared requests while the batch waits for a thread.
-            writing.threads(batch, false).execute(() -> {
+            resources.threads(batch, false).execute(() -> {
                 if (!offer(batch)) {
                     store(batch, null);
                 }
@@ -139,7 +139,7 @@ final class CallQueue {
         if (part != null) {
             part.whenEnded(() -> {
                 if (part.needsOwnRoute()) {
-                    writing.threads(batch, true).execute(() -> store(batch, part));
+                    resources.threads(batch, true).execute(() -> store(batch, part));
                 } else {
                     store(batch, part);
                 }

@@ -31,7 +31,7 @@ final class FollowConnection {
 
     private final Http http;
     private final BooleanSupplier isClosed;
-    private volatile @Nullable ResponseStream inbox;
+    private volatile @Nullable ResponseStream responseStream;
     private boolean everGreeted;
     /** The number of 401s since the server last accepted a token. */
     private int refusals;
@@ -45,7 +45,7 @@ final class FollowConnection {
 
     /** Closes the current connection. Any thread. */
     void cut() {
-        ResponseStream open = inbox;
+        ResponseStream open = responseStream;
         if (open != null) {
             open.close();
         }
@@ -58,8 +58,8 @@ final class FollowConnection {
     @Nullable
     TidemarkException once(HttpRequest.Builder request, long silenceMsMax, Receiver receiver) throws Exception {
         // The response's head comes with the first message, for which a busy server may take as long as for any other.
-        ResponseStream answer = new ResponseStream(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
-        inbox = answer;
+        ResponseStream response = new ResponseStream(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
+        responseStream = response;
         if (isClosed.getAsBoolean()) {
             return null;
         }
@@ -69,30 +69,30 @@ final class FollowConnection {
             return unlessFinal(e);
         }
         HttpClient client = http.client();
-        var exchange = http.follow(client, token, request, answer);
+        var exchange = http.follow(client, token, request, response);
         try {
-            TidemarkException why = listen(answer, receiver);
+            TidemarkException why = listen(response, receiver);
             if (why != null && why.type().equals(TidemarkException.CONNECTION_DEAD)) {
                 http.renew(client);
             }
             return why;
         } finally {
-            answer.close();
+            response.close();
             boolean unused = exchange.cancel(true);
         }
     }
 
-    private @Nullable TidemarkException listen(ResponseStream answer, Receiver receiver) throws Exception {
+    private @Nullable TidemarkException listen(ResponseStream response, Receiver receiver) throws Exception {
         TidemarkException refused;
         try {
-            refused = refusal(answer);
+            refused = refusal(response);
         } catch (IOException e) {
             return broken(e);
         }
         if (refused != null) {
             return unlessFinal(refused);
         }
-        ServerSentEvents messages = new ServerSentEvents(answer, MESSAGE_BYTES_MAX);
+        ServerSentEvents messages = new ServerSentEvents(response, MESSAGE_BYTES_MAX);
         while (!isClosed.getAsBoolean()) {
             ServerSentEvents.Message message;
             try {
@@ -117,13 +117,13 @@ final class FollowConnection {
     }
 
     /** Waits for the response's head. Returns the failure if the response isn't an event stream, else null. */
-    private @Nullable TidemarkException refusal(ResponseStream answer) throws IOException {
-        ResponseInfo head = answer.head();
+    private @Nullable TidemarkException refusal(ResponseStream response) throws IOException {
+        ResponseInfo head = response.head();
         if (head == null) {
             return null;
         }
         if (head.statusCode() != 200) {
-            return Http.refusal(head, answer);
+            return Http.refusal(head, response);
         }
         String contentType = head.headers().firstValue("Content-Type").orElse("");
         if (contentType.toLowerCase(Locale.ROOT).startsWith(Http.EVENT_STREAM)) {

@@ -60,13 +60,13 @@ public final class Group {
     public record Page(List<Pending> events, @Nullable String next) {}
 
     private final Http http;
-    private final RetryPolicy tries;
+    private final RetryPolicy retryPolicy;
     private final String stream;
     private final String name;
 
-    Group(Http http, RetryPolicy tries, String stream, String name) {
+    Group(Http http, RetryPolicy retryPolicy, String stream, String name) {
         this.http = http;
-        this.tries = tries;
+        this.retryPolicy = retryPolicy;
         this.stream = stream;
         this.name = name;
         var unused = request(); // throws at once if a name is invalid
@@ -74,12 +74,12 @@ public final class Group {
 
     /** Returns a view of this group whose calls are never retried. */
     Group tryingOnce() {
-        return new Group(http, tries.once(), stream, name);
+        return new Group(http, retryPolicy.once(), stream, name);
     }
 
     /** Returns a view of this group whose calls get one try of at most this time. */
     Group tryingOnce(Duration within) {
-        return new Group(http, tries.once(within), stream, name);
+        return new Group(http, retryPolicy.once(within), stream, name);
     }
 
     String stream() {
@@ -339,12 +339,12 @@ public final class Group {
 
     /** @param wait time for which the server may be silent on purpose */
     private HttpResponse<byte[]> call(HttpRequest.Builder request, Duration wait) {
-        return tries.call(within -> http.call(request, within.plus(wait)));
+        return retryPolicy.call(within -> http.call(request, within.plus(wait)));
     }
 
-    private static <T> T read(HttpResponse<byte[]> answer, Function<JsonFields, T> reading) {
+    private static <T> T read(HttpResponse<byte[]> reply, Function<JsonFields, T> reading) {
         return TidemarkException.parsing(
-                "the answer isn't Tidemark's", () -> reading.apply(JsonFields.of(answer.body())));
+                "the answer isn't Tidemark's", () -> reading.apply(JsonFields.of(reply.body())));
     }
 
     /** Names of the group and its stream, for logs. */

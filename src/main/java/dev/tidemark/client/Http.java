@@ -258,20 +258,20 @@ final class Http {
      * @return the exchange, to be cancelled when the caller is done
      */
     CompletableFuture<HttpResponse<Void>> follow(
-            HttpClient with, @Nullable String token, HttpRequest.Builder request, ResponseStream inbox) {
-        CompletableFuture<HttpResponse<Void>> answer;
+            HttpClient with, @Nullable String token, HttpRequest.Builder request, ResponseStream responseStream) {
+        CompletableFuture<HttpResponse<Void>> reply;
         try {
-            answer = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM), token), inbox);
+            reply = with.sendAsync(addressed(request.header("Accept", EVENT_STREAM), token), responseStream);
         } catch (ConnectException e) {
-            answer = CompletableFuture.failedFuture(e);
+            reply = CompletableFuture.failedFuture(e);
         }
-        var unused = answer.whenComplete((whole, failure) -> {
+        var unused = reply.whenComplete((whole, failure) -> {
             if (failure != null) {
-                inbox.onError(
+                responseStream.onError(
                         failure instanceof CompletionException e && e.getCause() != null ? e.getCause() : failure);
             }
         });
-        return answer;
+        return reply;
     }
 
     /** Reads the failure from the head and the body of a response that isn't a success. */

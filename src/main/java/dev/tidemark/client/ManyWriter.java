@@ -13,16 +13,16 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class ManyWriter {
     private final Http http;
-    private final RetryPolicy tries;
+    private final RetryPolicy retryPolicy;
     private final String id = "client-" + UUID.randomUUID();
     private final ReentrantLock oneAtATime = new ReentrantLock(true);
 
     // guarded by oneAtATime
     private long epoch;
 
-    ManyWriter(Http http, RetryPolicy tries) {
+    ManyWriter(Http http, RetryPolicy retryPolicy) {
         this.http = http;
-        this.tries = tries;
+        this.retryPolicy = retryPolicy;
     }
 
     Map<String, Appended> append(Map<String, ? extends List<NewEvent>> events, Lifetimes lifetimes) {
@@ -38,7 +38,7 @@ final class ManyWriter {
                     .header("Producer-Id", id)
                     .header("Producer-Epoch", Long.toString(epoch++))
                     .header("Producer-Seq", "0");
-            var unused = tries.append(within -> parts.tryOpen(
+            var unused = retryPolicy.append(within -> parts.tryOpen(
                     body -> http.call(request.POST(new BytesBody(body)), within).body()));
         } catch (TidemarkException last) {
             throw parts.failure(last);

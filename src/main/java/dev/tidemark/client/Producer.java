@@ -37,7 +37,7 @@ public final class Producer {
      * @param joins false for a call that must have a number of its own
      */
     Producer(
-            ProducerResources writing,
+            ProducerResources resources,
             String stream,
             @Nullable String name,
             long epoch,
@@ -45,9 +45,9 @@ public final class Producer {
             Predicate<AppendCall> joins) {
         this.stream = stream;
         id = name == null ? "client-" + UUID.randomUUID() : name;
-        buffer = writing.buffer;
-        state = new ProducerState(writing, stream, id, name != null, epoch, seq);
-        queue = new CallQueue(state, writing, joins);
+        buffer = resources.buffer;
+        state = new ProducerState(resources, stream, id, name != null, epoch, seq);
+        queue = new CallQueue(state, resources, joins);
     }
 
     /**

@@ -12,8 +12,8 @@ final class ProducerResources {
     private static final int THREADS_MAX = 32;
 
     final Nodes nodes;
-    final RetryPolicy tries;
-    final SharedRequests lanes;
+    final RetryPolicy retryPolicy;
+    final SharedRequests sharedRequests;
     final SendBuffer buffer;
     private final Executor firstTries = pool();
     private final Executor retries = pool();
@@ -21,10 +21,10 @@ final class ProducerResources {
     /** The failure with which an append ran out of tries; null once another has succeeded. */
     volatile @Nullable TidemarkException outage;
 
-    ProducerResources(Nodes nodes, RetryPolicy tries, SharedRequests lanes, SendBuffer buffer) {
+    ProducerResources(Nodes nodes, RetryPolicy retryPolicy, SharedRequests sharedRequests, SendBuffer buffer) {
         this.nodes = nodes;
-        this.tries = tries;
-        this.lanes = lanes;
+        this.retryPolicy = retryPolicy;
+        this.sharedRequests = sharedRequests;
         this.buffer = buffer;
     }
 

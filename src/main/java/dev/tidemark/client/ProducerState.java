@@ -32,8 +32,8 @@ final class ProducerState {
     private static final Duration RESEND_WITHIN = Duration.ofMinutes(10);
 
     final GenerationWatch generation;
-    private final ProducerResources writing;
-    private final AppendRouter way;
+    private final ProducerResources resources;
+    private final AppendRouter router;
     private final String stream;
     private final String id;
     /** True if the user has chosen the id. Another run of the program may then use that id with the next epoch. */
@@ -58,14 +58,14 @@ final class ProducerState {
     /** The time at which the tries of {@link #open} began. */
     private long openedNs;
 
-    ProducerState(ProducerResources writing, String stream, String id, boolean isNamed, long epoch, long seq) {
-        this.writing = writing;
+    ProducerState(ProducerResources resources, String stream, String id, boolean isNamed, long epoch, long seq) {
+        this.resources = resources;
         this.stream = stream;
         this.id = id;
         this.isNamed = isNamed;
         this.epoch = epoch;
         this.seq = seq;
-        way = new AppendRouter(writing.nodes, writing.lanes, stream);
+        router = new AppendRouter(resources.nodes, resources.sharedRequests, stream);
         generation = new GenerationWatch(stream);
         // A header loses the spaces around its value.
         head = "{\"stream\":" + JsonText.quote(stream) + ",\"producer\":" + JsonText.quote(id.trim());
@@ -73,7 +73,7 @@ final class ProducerState {
     }
 
     private HttpRequest.Builder template(Map<String, String> query) {
-        return writing.nodes.home.request(query, "streams", stream, "events").header("Producer-Id", id);
+        return resources.nodes.home.request(query, "streams", stream, "events").header("Producer-Id", id);
     }
 
     void lifetime(String setting, String value) {
@@ -93,13 +93,13 @@ final class ProducerState {
 
     /** Begins the batch's first try in a shared request. Returns null if the batch must use its stream's own route. */
     SharedRequests.@Nullable Part offer(AppendBatch batch) {
-        if (open != null || generation.addsConditions() || !batch.mayShare() || !writing.lanes.wantParts()) {
+        if (open != null || generation.addsConditions() || !batch.mayShare() || !resources.sharedRequests.wantParts()) {
             return null;
         }
         byte[] body = batch.body();
         String line = head + ",\"epoch\":" + epoch + ",\"seq\":" + seq + ",\"content_type\":"
                 + JsonText.quote(batch.first.contentType.trim()) + ",\"bytes\":" + body.length + "}\n";
-        return writing.lanes.add(
+        return resources.sharedRequests.add(
                 new SharedRequests.Part(line.getBytes(StandardCharsets.UTF_8), body, batch.events(), lifetimes));
     }
 
@@ -118,7 +118,7 @@ final class ProducerState {
                     call -> call.failure = call.sent == null ? new IllegalStateException(IN_DOUBT) : unsent);
             return true;
         }
-        long beganNs = writing.nodes.time.nowNs();
+        long beganNs = resources.nodes.time.nowNs();
         Acknowledgement acknowledgement;
         try {
             refuseIfOverdue(batch, shared);
@@ -166,7 +166,7 @@ final class ProducerState {
 
     /** Fails a batch whose deadline has passed during an outage. Otherwise each batch of a full buffer would wait for the unreachable server again. */
     private void refuseIfOverdue(AppendBatch batch, SharedRequests.@Nullable Part shared) {
-        TidemarkException outage = writing.outage;
+        TidemarkException outage = resources.outage;
         if (outage != null
                 && batch.calls.stream().allMatch(call -> call.sent != null && call.sent.isOverdue())
                 && (shared == null || shared.needsOwnRoute())) {
@@ -179,15 +179,15 @@ final class ProducerState {
     private Acknowledgement send(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         AtomicReference<SharedRequests.@Nullable Part> first = new AtomicReference<>(shared);
         try {
-            return writing.tries.append(within -> {
+            return resources.retryPolicy.append(within -> {
                 SharedRequests.Part part = first.getAndSet(null);
                 return part == null
                         ? onOwnRoute(batch, within)
-                        : writing.lanes.await(part, within, left -> onOwnRoute(batch, left));
+                        : resources.sharedRequests.await(part, within, left -> onOwnRoute(batch, left));
             });
         } catch (TidemarkException e) {
             if (e.retryable()) {
-                writing.outage = e;
+                resources.outage = e;
             }
             throw e;
         }
@@ -201,12 +201,12 @@ final class ProducerState {
                 .header("Producer-Epoch", Long.toString(epoch))
                 .header("Producer-Seq", Long.toString(seq))
                 .POST(new BytesBody(batch.body()));
-        return generation.send(batch.first.expect, expect -> way.send(expect.on(request), within));
+        return generation.send(batch.first.expect, expect -> router.send(expect.on(request), within));
     }
 
     /** Applies an acknowledgement. Returns a task that delivers the warnings; null if there are none. */
     private @Nullable Runnable acknowledged(AppendBatch batch, Acknowledgement acknowledgement) {
-        writing.outage = null;
+        resources.outage = null;
         open = null;
         seq++;
         if (batch.first.kind == AppendCall.Kind.FINISH
@@ -259,7 +259,7 @@ final class ProducerState {
      * @throws TidemarkException the failure for the next batch, if the append stays in doubt
      */
     private void settle(AppendBatch doubted) {
-        if (writing.nodes.time.nowNs() - openedNs < RESEND_WITHIN.toNanos()) {
+        if (resources.nodes.time.nowNs() - openedNs < RESEND_WITHIN.toNanos()) {
             try {
                 Runnable warning = acknowledged(doubted, send(doubted, null));
                 if (warning != null) {

@@ -150,8 +150,8 @@ public final class ReadRange {
     }
 
     /** Returns the time to wait for the response's head. A search may send the head only with its first heartbeat. */
-    Duration headWithin(Duration answerWithin) {
-        return query.containsKey("filter") ? answerWithin.plus(SEARCH_SILENCE) : answerWithin;
+    Duration headWithin(Duration responseWithin) {
+        return query.containsKey("filter") ? responseWithin.plus(SEARCH_SILENCE) : responseWithin;
     }
 
     void gap(Gap gap) {

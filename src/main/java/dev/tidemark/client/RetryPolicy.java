@@ -77,7 +77,7 @@ final class RetryPolicy {
         long endNs = time.nowNs() + deadline.toNanos();
         Backoff backoff = new Backoff(FIRST_WAIT_MS, LONGEST_WAIT_MS, new SplittableRandom());
         boolean maybeStored = false;
-        @Nullable TidemarkException answer = null;
+        @Nullable TidemarkException response = null;
         while (true) {
             try {
                 long leftNs = Math.max(1_000_000, endNs - time.nowNs());
@@ -87,8 +87,8 @@ final class RetryPolicy {
                 // The last try may have had no time for a response. The server's earlier response is then the more
                 // useful error.
                 boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
-                TidemarkException e = tooLate && answer != null ? answer : failure;
-                answer = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : answer;
+                TidemarkException e = tooLate && response != null ? response : failure;
+                response = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : response;
                 Stored stored = append ? maybeStored ? Stored.UNKNOWN : Stored.NO : null;
                 TidemarkException soFar = e.with(stored, "");
                 if (!e.retryable() || !retryIf.test(soFar)) {

@@ -22,22 +22,22 @@ record SpreadLayout(String generation, List<String> owners, long timeoutMs, long
     /**
      * @throws JsonFields.Malformed if the response isn't such a description
      */
-    static SpreadLayout of(JsonFields answer, long nowNs) {
-        long members = answer.number("spread", 0);
-        long timeoutMs = answer.number("timeout_ms", 0);
-        long bytesMax = answer.number("bytes_max", 0);
+    static SpreadLayout of(JsonFields response, long nowNs) {
+        long members = response.number("spread", 0);
+        long timeoutMs = response.number("timeout_ms", 0);
+        long bytesMax = response.number("bytes_max", 0);
         if (members < 1 || members > MEMBERS_MAX || timeoutMs < 1 || timeoutMs > TIMEOUT_MS_MAX || bytesMax < 1) {
             throw new JsonFields.Malformed("neither events nor the owners of 1 to " + MEMBERS_MAX + " members in it");
         }
         List<String> none = Collections.nCopies((int) members, "");
-        SpreadLayout layout = new SpreadLayout(answer.text("generation", ""), none, timeoutMs, bytesMax, nowNs);
-        return layout.corrected(layout.members(answer));
+        SpreadLayout layout = new SpreadLayout(response.text("generation", ""), none, timeoutMs, bytesMax, nowNs);
+        return layout.corrected(layout.members(response));
     }
 
     /** Returns the elements of a response's {@code members}, by member number. */
-    Map<Integer, JsonFields> members(JsonFields answer) {
+    Map<Integer, JsonFields> members(JsonFields response) {
         Map<Integer, JsonFields> members = new HashMap<>();
-        for (JsonFields member : answer.objects("members")) {
+        for (JsonFields member : response.objects("members")) {
             long number = member.number("member", -1);
             if (number < 0 || number >= owners.size()) {
                 throw new JsonFields.Malformed("a member that the stream doesn't have");

@@ -38,43 +38,44 @@ final class TailChoice {
     private final boolean complete;
 
     /**
-     * @param answers the first phase's responses, by member
+     * @param responses the first phase's responses, by member
      * @param bytesMax greatest size of the events; older ones are left out
      * @throws JsonFields.Malformed if a response doesn't have the expected form
      */
-    TailChoice(String generation, int members, int n, long bytesMax, Map<Integer, JsonFields> answers) {
+    TailChoice(String generation, int members, int n, long bytesMax, Map<Integer, JsonFields> responses) {
         this.generation = generation;
         this.members = members;
-        boolean all = answers.size() == members;
-        long lowest = answers.values().stream()
-                .mapToLong(answer -> Ids.number(answer.text("frontier")))
+        boolean all = responses.size() == members;
+        long lowest = responses.values().stream()
+                .mapToLong(response -> Ids.number(response.text("frontier")))
                 .reduce(Long.MAX_VALUE, Math::min);
-        // While a member is missing, the frontier stays at the position that all members were last known to have reached.
-        frontier = Math.min(lowest, highest(answers, all ? "newest" : "sealed"));
-        long expired = highest(answers, "expired");
+        // While a member is missing, the frontier stays at the position that all members were last known to have
+        // reached.
+        frontier = Math.min(lowest, highest(responses, all ? "newest" : "sealed"));
+        long expired = highest(responses, "expired");
         List<Key> named = new ArrayList<>();
-        answers.forEach((member, answer) -> {
-            tails.put(member, Ids.number(answer.text("tail")));
-            addKeys(member, answer, expired, named);
+        responses.forEach((member, response) -> {
+            tails.put(member, Ids.number(response.text("tail")));
+            addKeys(member, response, expired, named);
         });
         named.sort(Comparator.comparingLong(Key::id));
         List<Key> newest = named.subList(Math.max(0, named.size() - n), named.size());
         keys = fitting(newest, bytesMax);
         long wantedAbove = newest.size() < n ? expired : (n == 0 ? Long.MAX_VALUE : newest.get(0).id) - 1;
-        complete = all && keys.size() == newest.size() && highest(answers, "unsure_through") <= wantedAbove;
+        complete = all && keys.size() == newest.size() && highest(responses, "unsure_through") <= wantedAbove;
     }
 
-    private static long highest(Map<Integer, JsonFields> answers, String field) {
+    private static long highest(Map<Integer, JsonFields> responses, String field) {
         long highest = 0;
-        for (JsonFields answer : answers.values()) {
-            highest = Math.max(highest, Ids.number(answer.text(field)));
+        for (JsonFields response : responses.values()) {
+            highest = Math.max(highest, Ids.number(response.text(field)));
         }
         return highest;
     }
 
-    private static void addKeys(int member, JsonFields answer, long expired, List<Key> to) {
-        List<byte[]> ids = answer.array("keys");
-        List<Integer> sizes = answer.integers("bytes");
+    private static void addKeys(int member, JsonFields response, long expired, List<Key> to) {
+        List<byte[]> ids = response.array("keys");
+        List<Integer> sizes = response.integers("bytes");
         if (ids.size() != sizes.size()) {
             throw new JsonFields.Malformed("keys without sizes");
         }

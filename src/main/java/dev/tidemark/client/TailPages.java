@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 /** Fetches the pages of one call for the tails of many streams. Not thread-safe. */
 final class TailPages {
     private final Http http;
-    private final RetryPolicy tries;
+    private final RetryPolicy retryPolicy;
     private final Map<String, String> query;
     private final Map<String, String> cursors = new HashMap<>();
 
-    TailPages(Http http, RetryPolicy tries, int n, View view) {
+    TailPages(Http http, RetryPolicy retryPolicy, int n, View view) {
         this.http = http;
-        this.tries = tries;
+        this.retryPolicy = retryPolicy;
         query = Map.of("n", Integer.toString(n), "view", view.text());
     }
 
@@ -52,7 +52,8 @@ final class TailPages {
 
     private Stream<StreamTail> walk(
             Function<@Nullable String, HttpRequest.Builder> request, Function<JsonFields, @Nullable String> nextOf) {
-        return Pages.of(after -> tries.call(within -> page(request.apply(after), within)), this::withRetries, nextOf);
+        return Pages.of(
+                after -> retryPolicy.call(within -> page(request.apply(after), within)), this::withRetries, nextOf);
     }
 
     private HttpRequest.Builder request(Collection<String> all) {
@@ -93,7 +94,7 @@ final class TailPages {
         recordEntries(page, entries, open);
         try {
             boolean unused = open.isEmpty()
-                    || tries.call(within -> {
+                    || retryPolicy.call(within -> {
                         recordEntries(page(request(open.keySet()), within), entries, open);
                         if (!open.isEmpty()) {
                             throw open.values().iterator().next();

@@ -59,7 +59,7 @@ final class TailPhases {
         int failures;
 
         @Nullable
-        Reply answered;
+        Reply responded;
 
         MemberQuery(Http owner, List<Integer> members, Map<String, String> query) {
             this.owner = owner;
@@ -68,7 +68,7 @@ final class TailPhases {
         }
 
         boolean isOpen() {
-            return answered == null && failures < sent.size();
+            return responded == null && failures < sent.size();
         }
     }
 
@@ -112,7 +112,7 @@ final class TailPhases {
             if (fetch != null) {
                 fetch.abandon();
             }
-            if (thread != null && (question.answered == null || question.sent.size() > 1)) {
+            if (thread != null && (question.responded == null || question.sent.size() > 1)) {
                 thread.cancel(true);
             }
         }
@@ -170,16 +170,16 @@ final class TailPhases {
      * @throws JsonFields.Malformed if a response doesn't have the expected form
      */
     Tail read(int n) throws GivenUp {
-        List<MemberQuery> questions = new ArrayList<>();
+        List<MemberQuery> queries = new ArrayList<>();
         owners.forEach((owner, members) -> {
             Map<String, String> query = new LinkedHashMap<>();
             query.put("member", members.stream().map(String::valueOf).collect(Collectors.joining(",")));
             query.put("n", Integer.toString(n));
             query.put("keys", "true");
-            questions.add(new MemberQuery(owner, members, query));
+            queries.add(new MemberQuery(owner, members, query));
         });
-        List<Reply> replies = ask(questions, true);
-        if (replies.isEmpty() && questions.stream().noneMatch(MemberQuery::isOpen)) {
+        List<Reply> replies = ask(queries, true);
+        if (replies.isEmpty() && queries.stream().noneMatch(MemberQuery::isOpen)) {
             throw new GivenUp();
         }
         Map<Integer, JsonFields> keys = new HashMap<>();
@@ -197,20 +197,20 @@ final class TailPhases {
     /** Fetches each member's chosen events from the node that returned its keys. */
     private Tail fetch(TailChoice choice, List<Reply> keys) throws GivenUp {
         Map<Integer, TailChoice.Run> runs = choice.runs();
-        List<MemberQuery> questions = new ArrayList<>();
+        List<MemberQuery> queries = new ArrayList<>();
         for (Reply reply : keys) {
             List<Integer> winners =
                     reply.question.members.stream().filter(runs::containsKey).toList();
             // A node divides the size limit evenly among the members of a request.
             if (winners.stream().map(runs::get).anyMatch(run -> run.bytes() >= layout.bytesMax() / winners.size())) {
-                winners.forEach(member -> questions.add(between(reply.node, List.of(member), runs)));
+                winners.forEach(member -> queries.add(between(reply.node, List.of(member), runs)));
             } else if (!winners.isEmpty()) {
-                questions.add(between(reply.node, winners, runs));
+                queries.add(between(reply.node, winners, runs));
             }
         }
         Map<Long, byte[]> payloads = new HashMap<>();
         Set<Integer> silent = new HashSet<>(runs.keySet());
-        for (Reply reply : ask(questions, false)) {
+        for (Reply reply : ask(queries, false)) {
             reply.fields.array("events").forEach(event -> payloads.put(EventHead.id(event), event));
             reply.question.members.forEach(silent::remove);
             silent.addAll(reply.fields.integers("missing_members"));
@@ -233,24 +233,24 @@ final class TailPhases {
      *
      * @param hedges true to ask a second node if an owner is slow
      */
-    private List<Reply> ask(List<MemberQuery> questions, boolean hedges) throws GivenUp {
+    private List<Reply> ask(List<MemberQuery> queries, boolean hedges) throws GivenUp {
         BlockingQueue<Reply> replies = new LinkedBlockingQueue<>();
         long untilNs = nodes.time.nowNs() + Math.max(ns(LATE_MS), endNs - nodes.time.nowNs());
         List<Reply> answers = new ArrayList<>();
         try {
-            askOwners(questions, untilNs, replies);
+            askOwners(queries, untilNs, replies);
             boolean beforeHedge = hedges;
-            while (questions.stream().anyMatch(MemberQuery::isOpen)) {
+            while (queries.stream().anyMatch(MemberQuery::isOpen)) {
                 Reply reply = replies.poll((beforeHedge ? slowNs : untilNs) - nodes.time.nowNs(), TimeUnit.NANOSECONDS);
                 if (reply == null && !beforeHedge) {
                     break;
                 } else if (reply == null) {
                     beforeHedge = false;
-                    questions.forEach(question -> sendAgain(question, untilNs, replies));
-                } else if (reply.question.answered == null && reply.failure == null) {
-                    reply.question.answered = reply;
+                    queries.forEach(question -> sendAgain(question, untilNs, replies));
+                } else if (reply.question.responded == null && reply.failure == null) {
+                    reply.question.responded = reply;
                     answers.add(reply);
-                } else if (reply.question.answered == null && reply.failure != null) {
+                } else if (reply.question.responded == null && reply.failure != null) {
                     failed(reply, reply.failure);
                     sendAgain(reply.question, untilNs, replies);
                 }
@@ -259,14 +259,14 @@ final class TailPhases {
         } catch (InterruptedException e) {
             throw Http.interrupted(e);
         } finally {
-            questions.forEach(question -> question.sent.forEach(Sent::end));
+            queries.forEach(question -> question.sent.forEach(Sent::end));
         }
     }
 
     /** Sends all requests before reading any response. */
-    private void askOwners(List<MemberQuery> questions, long untilNs, BlockingQueue<Reply> replies) {
+    private void askOwners(List<MemberQuery> queries, long untilNs, BlockingQueue<Reply> replies) {
         List<Sent> begun = new ArrayList<>();
-        for (MemberQuery question : questions) {
+        for (MemberQuery question : queries) {
             Sent sent = sent(question, question.owner);
             sent.fetch = sent.node.tryToBegin(sent.request);
             if (sent.fetch != null) {
@@ -311,7 +311,7 @@ final class TailPhases {
                         .findFirst()
                         .orElse(null)
                 : nodes.home;
-        if (second != null && question.answered == null && question.sent.size() == 1) {
+        if (second != null && question.responded == null && question.sent.size() == 1) {
             sent(question, second).aside(untilNs, replies);
         }
     }
@@ -323,9 +323,9 @@ final class TailPhases {
     }
 
     /** Parses a response, and throws unless it is about this generation of the stream. */
-    static JsonFields fields(byte[] answer, String generation) {
+    static JsonFields fields(byte[] result, String generation) {
         return TidemarkException.parsing("the answer isn't about this stream", () -> {
-            JsonFields fields = JsonFields.of(answer);
+            JsonFields fields = JsonFields.of(result);
             if (!generation.equals(fields.text("generation"))) {
                 throw new JsonFields.Malformed("another generation");
             }

@@ -55,13 +55,13 @@ final class Tails {
     /** Opens any range as lines of JSON. Only a plain tail is read from the owners directly. */
     InputStream lines(String stream, ReadRange range, Duration within) {
         return read(stream, range, within, Tails::asLines, request -> {
-            HttpResponse<InputStream> answer =
+            HttpResponse<InputStream> response =
                     home.begin(request.header("Accept", Http.NDJSON), range.headWithin(within), range.body());
-            if (answer.request().headers().firstValue(DIRECT).isEmpty()
-                    || !answer.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
-                return new TailOrOwners<>(answer.body(), null);
+            if (response.request().headers().firstValue(DIRECT).isEmpty()
+                    || !response.headers().firstValue("Content-Type").orElse("").startsWith("application/json")) {
+                return new TailOrOwners<>(response.body(), null);
             }
-            try (InputStream in = answer.body()) {
+            try (InputStream in = response.body()) {
                 byte[] body = in.readNBytes(LAYOUT_BYTES_MAX);
                 return new TailOrOwners<>(null, TidemarkException.parsing(NOT_A_TAIL, () -> JsonFields.of(body)));
             } catch (IOException e) {
@@ -81,10 +81,10 @@ final class Tails {
             long beganNs = nodes.time.nowNs();
             SpreadLayout layout = layouts.get(stream);
             if (layout == null) {
-                TailOrOwners<T> answer = ask.apply(range.request(home, stream).header(DIRECT, "true"));
-                JsonFields owners = answer.owners;
+                TailOrOwners<T> response = ask.apply(range.request(home, stream).header(DIRECT, "true"));
+                JsonFields owners = response.owners;
                 if (owners == null) {
-                    return tailOf(answer);
+                    return tailOf(response);
                 }
                 layout = TidemarkException.parsing(NOT_A_TAIL, () -> SpreadLayout.of(owners, nodes.time.nowNs()));
                 Nodes.putBounded(layouts, stream, layout);
@@ -97,8 +97,8 @@ final class Tails {
         return tailOf(ask.apply(range.request(home, stream)));
     }
 
-    private static <T> T tailOf(TailOrOwners<T> answer) {
-        T tail = answer.tail;
+    private static <T> T tailOf(TailOrOwners<T> response) {
+        T tail = response.tail;
         if (tail == null) {
             throw TidemarkException.of(TidemarkException.NOT_UNDERSTOOD, NOT_A_TAIL + ": no events in it", false, null);
         }

@@ -35,23 +35,23 @@ public final class TidemarkClient implements AutoCloseable {
     private static final Predicate<TidemarkException> ALWAYS = failed -> true;
 
     private final Http http;
-    private final RetryPolicy tries;
+    private final RetryPolicy retryPolicy;
     private final Tails tails;
     private final ManyWriter many;
-    private final ProducerResources writing;
+    private final ProducerResources resources;
     private final Predicate<AppendCall> joins;
 
     private TidemarkClient(Builder builder, Time time) {
         http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
-        tries = new RetryPolicy(time, builder.deadline, builder.answerWithin, builder.retryIf);
+        retryPolicy = new RetryPolicy(time, builder.deadline, builder.responseWithin, builder.retryIf);
         Nodes nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
-        many = new ManyWriter(http, tries);
+        many = new ManyWriter(http, retryPolicy);
         boolean shares = builder.shareRequests;
-        SharedRequests lanes = new SharedRequests(
-                http, time, Collections.min(List.of(builder.answerWithin, builder.deadline)), shares);
-        writing =
-                new ProducerResources(nodes, tries, lanes, new SendBuffer(builder.bufferBytes, builder.deadline, time));
+        SharedRequests sharedRequests = new SharedRequests(
+                http, time, Collections.min(List.of(builder.responseWithin, builder.deadline)), shares);
+        resources = new ProducerResources(
+                nodes, retryPolicy, sharedRequests, new SendBuffer(builder.bufferBytes, builder.deadline, time));
         boolean callersDecide = !ALWAYS.equals(builder.retryIf);
         joins = call -> call.sent != null || (shares && !callersDecide);
     }
@@ -82,7 +82,7 @@ public final class TidemarkClient implements AutoCloseable {
         private @Nullable Supplier<String> tokens;
         private @Nullable HttpClient httpClient;
         private Duration deadline = Duration.ofSeconds(30);
-        private Duration answerWithin = Duration.ofSeconds(10);
+        private Duration responseWithin = Duration.ofSeconds(10);
         private Predicate<TidemarkException> retryIf = ALWAYS;
         private boolean direct = true;
         private boolean shareRequests = true;
@@ -147,8 +147,8 @@ public final class TidemarkClient implements AutoCloseable {
          * Limits the time that one try waits for its response; 10 s by default. Choose far less than the deadline, or one lost response uses up all the time. A
          * read with a filter waits 5 s longer, because a search may be silent for that long.
          */
-        public Builder answerWithin(Duration answerWithin) {
-            this.answerWithin = positive(answerWithin);
+        public Builder answerWithin(Duration responseWithin) {
+            this.responseWithin = positive(responseWithin);
             return this;
         }
 
@@ -217,7 +217,7 @@ public final class TidemarkClient implements AutoCloseable {
 
     /** Creates a producer for a stream, under a random id. The first append creates the stream, if the server allows that. */
     public Producer producer(String stream) {
-        return new Producer(writing, stream, null, 0, 0, joins);
+        return new Producer(resources, stream, null, 0, 0, joins);
     }
 
     /**
@@ -248,18 +248,18 @@ public final class TidemarkClient implements AutoCloseable {
         if (epoch < 0 || seq < 0) {
             throw new IllegalArgumentException("epochs and numbers begin at 0");
         }
-        return new Producer(writing, stream, Objects.requireNonNull(id), epoch, seq, joining);
+        return new Producer(resources, stream, Objects.requireNonNull(id), epoch, seq, joining);
     }
 
     /** Calls {@link Producer#flush} for all producers of this client. */
     public void flush() {
-        writing.buffer.flush(null);
+        resources.buffer.flush(null);
     }
 
     /** Refuses further calls of {@link Producer#send}, and then calls {@link #flush}. Other calls, subscriptions and workers keep working. */
     @Override
     public void close() {
-        writing.buffer.close();
+        resources.buffer.close();
     }
 
     /**
@@ -318,7 +318,7 @@ public final class TidemarkClient implements AutoCloseable {
     }
 
     private Matches tail(String stream, ReadRange range) {
-        return tries.call(within -> tails.tail(stream, range, within));
+        return retryPolicy.call(within -> tails.tail(stream, range, within));
     }
 
     /**
@@ -329,7 +329,7 @@ public final class TidemarkClient implements AutoCloseable {
      *     left), 416 if the position is ahead of the stream
      */
     public EventReader read(String stream, ReadRange range) {
-        return new EventReader(http, range, tries.call(within -> tails.lines(stream, range, within)));
+        return new EventReader(http, range, retryPolicy.call(within -> tails.lines(stream, range, within)));
     }
 
     /**
@@ -359,7 +359,7 @@ public final class TidemarkClient implements AutoCloseable {
 
     /** Like {@link #tails(String, int)}, in the given view. */
     public Stream<StreamTail> tails(String prefix, int n, View view) {
-        return new TailPages(http, tries, n, view).ofPrefix(prefix);
+        return new TailPages(http, retryPolicy, n, view).ofPrefix(prefix);
     }
 
     /** Like {@link #tails(String, int)}, for any number of named streams. */
@@ -369,12 +369,12 @@ public final class TidemarkClient implements AutoCloseable {
 
     /** Like {@link #tails(Collection, int)}, in the given view. */
     public Stream<StreamTail> tails(Collection<String> streams, int n, View view) {
-        return new TailPages(http, tries, n, view).ofNames(streams, Map.of());
+        return new TailPages(http, retryPolicy, n, view).ofNames(streams, Map.of());
     }
 
     /** Like {@link #tails(Collection, int)}, with the number of {@link StreamTail#unread} events after each stream's cursor. */
     public Stream<StreamTail> tails(Map<String, String> cursors, int n) {
-        return new TailPages(http, tries, n, View.LIVE).ofNames(cursors.keySet(), cursors);
+        return new TailPages(http, retryPolicy, n, View.LIVE).ofNames(cursors.keySet(), cursors);
     }
 
     /** Creates an empty set of subscriptions that share a connection and a thread. */
@@ -405,7 +405,7 @@ public final class TidemarkClient implements AutoCloseable {
 
     /** Returns a handle for the operations on a group. This method sends no request. */
     public Group group(String stream, String name) {
-        return new Group(http, tries, stream, name);
+        return new Group(http, retryPolicy, stream, name);
     }
 
     /** Lists the groups of a stream by name, without their lists of consumers. */
@@ -417,7 +417,7 @@ public final class TidemarkClient implements AutoCloseable {
     public List<GroupStatus> groupStatuses(String stream) {
         return understood(
                 call(http.request(Map.of(), "streams", stream, "groups")),
-                answer -> JsonFields.of(answer).objects("groups").stream()
+                reply -> JsonFields.of(reply).objects("groups").stream()
                         .map(GroupStatus::new)
                         .toList());
     }
@@ -433,7 +433,7 @@ public final class TidemarkClient implements AutoCloseable {
     public Stream<ListedStream> streams(String prefix) {
         try {
             return Pages.of(
-                    after -> tries.call(within -> listPage(prefix, after, within)), "streams", ListedStream::new);
+                    after -> retryPolicy.call(within -> listPage(prefix, after, within)), "streams", ListedStream::new);
         } catch (TidemarkException e) {
             if (prefix.isEmpty() || !e.refuses("prefix")) {
                 throw e;
@@ -538,7 +538,7 @@ public final class TidemarkClient implements AutoCloseable {
     /** Returns the point where the stream's archive ends and its live log begins. */
     public Seam seam(String stream) {
         return understood(
-                call(http.request(Map.of(), "streams", stream, "seam")), answer -> Seam.of(JsonFields.of(answer)));
+                call(http.request(Map.of(), "streams", stream, "seam")), reply -> Seam.of(JsonFields.of(reply)));
     }
 
     /**
@@ -550,15 +550,15 @@ public final class TidemarkClient implements AutoCloseable {
      */
     public InputStream call(String method, Map<String, String> query, String... path) {
         HttpRequest.Builder request = http.request(query, path).method(method, HttpRequest.BodyPublishers.noBody());
-        return tries.call(within -> http.open(request, within));
+        return retryPolicy.call(within -> http.open(request, within));
     }
 
     private HttpResponse<byte[]> call(HttpRequest.Builder request) {
-        return tries.call(within -> http.call(request, within));
+        return retryPolicy.call(within -> http.call(request, within));
     }
 
-    private static <T> T understood(HttpResponse<byte[]> answer, Function<byte[], T> reading) {
-        return TidemarkException.parsing("the answer isn't Tidemark's", () -> reading.apply(answer.body()));
+    private static <T> T understood(HttpResponse<byte[]> reply, Function<byte[], T> reading) {
+        return TidemarkException.parsing("the answer isn't Tidemark's", () -> reading.apply(reply.body()));
     }
 
     /** The server's URL. */

@@ -71,7 +71,7 @@ final class WorkerLoop {
     private @Nullable Thread extender;
 
     // written by the worker's thread, read by any
-    private volatile TakenEvents holding = new TakenEvents(List.of());
+    private volatile TakenEvents takenEvents = new TakenEvents(List.of());
     private volatile CompletableFuture<Group.Taken> waiting = new CompletableFuture<>();
 
     WorkerLoop(Worker worker, String consumer, Group group, Consume options, Handler handler) {
@@ -117,7 +117,7 @@ final class WorkerLoop {
     /** Acknowledges the handled events, because the loop's own thread is stuck in {@code System.exit}. */
     void acknowledgeAtExit() {
         if (thread.isAlive()) {
-            var unused = failureOf(() -> acknowledge(group, holding));
+            var unused = failureOf(() -> acknowledge(group, takenEvents));
         }
     }
 
@@ -166,7 +166,7 @@ final class WorkerLoop {
             // Only a take that doesn't wait carries acknowledgements, so that their response comes at once.
             Duration wait = !foundNone ? Duration.ZERO : options.untilDone ? SHORT_WAIT : WAIT;
             Group.Taken taken = retry(() -> take(wait));
-            holding = new TakenEvents(taken.events());
+            takenEvents = new TakenEvents(taken.events());
             for (Gap gap : taken.gaps()) {
                 handler.gap(gap);
             }
@@ -179,7 +179,7 @@ final class WorkerLoop {
             if (foundNone && options.untilDone && isDone(retry(group::show))) {
                 return;
             }
-            for (Event event = holding.next(); event != null && !isClosed(); event = holding.next()) {
+            for (Event event = takenEvents.next(); event != null && !isClosed(); event = takenEvents.next()) {
                 handle(event);
             }
         }
@@ -227,13 +227,13 @@ final class WorkerLoop {
         if (unseen != Unseen.NONE) {
             // Release the unseen events first. Otherwise an ordered group would deliver later events to their holder
             // before them.
-            acknowledge(group, holding);
+            acknowledge(group, takenEvents);
             releases.allHeld(unseen == Unseen.OF_AN_EARLIER_RUN);
         }
         unseen = Unseen.OF_A_LOST_RESPONSE;
         try {
             Group.Taken taken =
-                    wait.isZero() ? group.take(consumer, options.max, wait, holding.handled()) : await(wait);
+                    wait.isZero() ? group.take(consumer, options.max, wait, takenEvents.handled()) : await(wait);
             unseen = Unseen.NONE;
             return taken;
         } catch (TidemarkException e) {
@@ -247,24 +247,24 @@ final class WorkerLoop {
 
     /** Takes on another thread, so that {@link #stop} can end the wait. The server withdraws a take whose connection closes. */
     private Group.Taken await(Duration wait) {
-        CompletableFuture<Group.Taken> answer = new CompletableFuture<>();
-        waiting = answer;
+        CompletableFuture<Group.Taken> response = new CompletableFuture<>();
+        waiting = response;
         if (isClosed()) {
             throw new Closed();
         }
         Future<?> request = Nodes.inBackground(() -> {
             try {
                 Group.Taken taken = group.take(consumer, options.max, wait);
-                if (!answer.complete(taken)) {
+                if (!response.complete(taken)) {
                     lateGaps.addAll(taken.gaps());
                     releases.untried(taken.events().stream().map(Event::id).toList());
                 }
             } catch (Throwable e) {
-                answer.completeExceptionally(e);
+                response.completeExceptionally(e);
             }
         });
         try {
-            return answer.get();
+            return response.get();
         } catch (ExecutionException e) {
             throw e.getCause() instanceof TidemarkException failure ? failure : new IllegalStateException(e.getCause());
         } catch (CancellationException e) {
@@ -292,7 +292,7 @@ final class WorkerLoop {
             refuse(event, why);
             return;
         }
-        holding.succeeded(event);
+        takenEvents.succeeded(event);
     }
 
     /**
@@ -301,17 +301,17 @@ final class WorkerLoop {
      */
     private void refuse(Event event, Exception why) throws Exception {
         boolean dead = retry(() -> {
-            acknowledge(group, holding);
+            acknowledge(group, takenEvents);
             return releases.failed(event, why, settings, false);
         });
         unreported = null;
-        holding.drop(List.of(event.id()));
+        takenEvents.drop(List.of(event.id()));
         if (dead) {
             handler.onDeadLetter(event, why);
         }
         var unused = retry(() -> {
-            extend(holding);
-            return holding;
+            extend(takenEvents);
+            return takenEvents;
         });
     }
 
@@ -361,7 +361,7 @@ final class WorkerLoop {
     /** Acknowledges the handled events, with retries until the client's deadline, and releases the others. */
     private void leave() throws Exception {
         try {
-            acknowledge(retryingGroup, holding);
+            acknowledge(retryingGroup, takenEvents);
             if (extender != null && unseen != Unseen.OF_AN_EARLIER_RUN) {
                 extender.join(LATE_MS * LATE_WAITS_MAX);
                 releaseRest();
@@ -389,7 +389,7 @@ final class WorkerLoop {
                 awaitBriefly(lateTake);
             }
             if (!releases.leave(forget)) {
-                releases.untried(holding.open());
+                releases.untried(takenEvents.open());
             }
         } catch (TidemarkException e) {
             // The server makes the events due after ack_wait anyway.
@@ -410,7 +410,7 @@ final class WorkerLoop {
     private void extendPeriodically(long everyMs) {
         try {
             while (!over.await(everyMs, TimeUnit.MILLISECONDS)) {
-                TakenEvents now = holding;
+                TakenEvents now = takenEvents;
                 try {
                     if (now.next() != null) {
                         extend(now);

@@ -63,16 +63,16 @@ public final class ClusterFormat implements FormatGate {
         return begin(format, CHECKS_MAX);
     }
 
-    private Future<Void> begin(int format, int looksLeft) {
-        return marks.begin(format).recover(failure -> awaitOwners(format, looksLeft, failure));
+    private Future<Void> begin(int format, int checksLeft) {
+        return marks.begin(format).recover(failure -> awaitOwners(format, checksLeft, failure));
     }
 
     /**
      * Retries once all shards are served, if an unserved shard was the only obstacle. A failure of the tier, which has
      * a cause attached, isn't retried.
      */
-    private Future<Void> awaitOwners(int format, int looksLeft, Throwable failure) {
-        if (looksLeft == 0
+    private Future<Void> awaitOwners(int format, int checksLeft, Throwable failure) {
+        if (checksLeft == 0
                 || !(failure instanceof Problem refused && refused.kind().retryable())
                 || failure.getCause() != null) {
             return Future.failedFuture(failure);
@@ -82,8 +82,8 @@ public final class ClusterFormat implements FormatGate {
                 .transform(later -> later.failed()
                         ? Future.failedFuture(failure)
                         : Objects.requireNonNull(node).areServed()
-                                ? begin(format, looksLeft - 1)
-                                : awaitOwners(format, looksLeft - 1, failure));
+                                ? begin(format, checksLeft - 1)
+                                : awaitOwners(format, checksLeft - 1, failure));
     }
 
     /** Checks the nodes, and writes the markers. Blocks. */

@@ -65,9 +65,9 @@ public final class ClusterIdentity {
     public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
         this.store = store;
         this.node = node;
-        InitMarker note = readAgainIfChanged();
-        hasInitMarker = note != null;
-        isRestored = note != null && note.isOfBackup();
+        InitMarker marker = readAgainIfChanged();
+        hasInitMarker = marker != null;
+        isRestored = marker != null && marker.isOfBackup();
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
                 .map(Claim::id)
@@ -81,8 +81,8 @@ public final class ClusterIdentity {
                                     : "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted"));
         }
         claims.values().forEach(claim -> check(claim, moves));
-        if (claims.isEmpty() && note != null) {
-            note.admit(node.name, node.shards);
+        if (claims.isEmpty() && marker != null) {
+            marker.admit(node.name, node.shards);
         } else if (claims.isEmpty() && !TierContents.claims(store).isEmpty()) {
             throw new IllegalStateException("this is the tier of a single server, whose streams a cluster wouldn't see;"
                     + " give the cluster a tier.url of its own, and copy them with `tidemark cluster init --from`");
@@ -104,11 +104,11 @@ public final class ClusterIdentity {
 
     /** Reads the claims, and returns the {@link InitMarker}; null if there is none. */
     private @Nullable InitMarker read() throws IOException {
-        InitMarker note = null;
+        InitMarker marker = null;
         claims.clear();
         for (ObjectStore.Stored object : FormatMark.checked(store.list(FOLDER, "", Integer.MAX_VALUE))) {
             if (object.name().equals(InitMarker.NAME)) {
-                note = InitMarker.read(store, object);
+                marker = InitMarker.read(store, object);
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
@@ -122,7 +122,7 @@ public final class ClusterIdentity {
                                 json.getString("redis")));
             }
         }
-        return note;
+        return marker;
     }
 
     private void check(Claim claim, boolean moves) {

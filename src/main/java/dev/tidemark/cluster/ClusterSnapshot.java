@@ -28,21 +28,21 @@ record ClusterSnapshot(
     static final ClusterSnapshot EMPTY =
             new ClusterSnapshot(List.of(), Set.of(), Map.of(), Map.of(), Map.of(), List.of(), false);
 
-    static ClusterSnapshot of(String me, String ownUrl, Set<Integer> here, Owners owners, NodeLiveness members) {
+    static ClusterSnapshot of(String me, String ownUrl, Set<Integer> here, Owners owners, NodeLiveness liveness) {
         String[] urls = new String[owners.count()];
         Map<Integer, NodeLine> lines = new HashMap<>();
         for (int shard = 0; shard < urls.length; shard++) {
             boolean mine = owners.of(shard).node().equals(me);
             urls[shard] = here.contains(shard) ? ownUrl : mine ? "" : owners.url(shard);
-            NodeLine line = members.line(owners.of(shard).node());
+            NodeLine line = liveness.line(owners.of(shard).node());
             if (line != null && !here.contains(shard) && !urls[shard].isEmpty()) {
                 lines.put(shard, line);
             }
         }
         Map<String, Integer> formats = new HashMap<>();
-        members.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
+        liveness.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
         Map<Integer, String> awaited = new HashMap<>();
-        for (NodeLine line : members.present().values()) {
+        for (NodeLine line : liveness.present().values()) {
             for (int shard : line.waiting().headMap(urls.length).keySet()) {
                 awaited.merge(
                         shard,
@@ -56,8 +56,8 @@ record ClusterSnapshot(
                 formats,
                 lines,
                 awaited,
-                List.copyOf(members.sleepers().values()),
-                members.present().values().stream().allMatch(NodeLine::takesParts));
+                List.copyOf(liveness.sleepers().values()),
+                liveness.present().values().stream().allMatch(NodeLine::takesParts));
     }
 
     boolean takesCalls(int shard) {

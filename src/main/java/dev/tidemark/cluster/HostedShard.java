@@ -115,7 +115,7 @@ public final class HostedShard {
         if (shard == null) {
             return Future.succeededFuture();
         }
-        return (inOrder ? shard.beforeHandOver() : Future.succeededFuture()).transform(told -> {
+        return (inOrder ? shard.beforeHandOver() : Future.succeededFuture()).transform(reported -> {
             shard.endCopying();
             return shard.handOver().leave(inOrder);
         });
@@ -128,7 +128,7 @@ public final class HostedShard {
         Promise<Void> left = Promise.promise();
         // Save as the first step of the stop, when lifetimes and other background work change nothing any more.
         shard().endCopying();
-        steps.undoBy(() -> shard().lastOwner()
+        steps.undoBy(() -> shard().finalStop()
                 .save(timeoutMs)
                 .transform(saved -> leave(true))
                 .onComplete(left));

@@ -9,15 +9,15 @@ import java.util.Map;
  */
 final class JoinProgress {
     private final String me;
-    private final NodeLiveness members;
+    private final NodeLiveness liveness;
     private final Owners owners;
 
     private volatile boolean isOver;
     private volatile String awaited = "the node hasn't joined the cluster yet";
 
-    JoinProgress(String me, NodeLiveness members, Owners owners) {
+    JoinProgress(String me, NodeLiveness liveness, Owners owners) {
         this.me = me;
-        this.members = members;
+        this.liveness = liveness;
         this.owners = owners;
     }
 
@@ -28,14 +28,14 @@ final class JoinProgress {
      * @param isInterim true if one of them lacks its archives
      */
     void update(int served, boolean isInterim) {
-        Map<String, NodeLine> others = members.present();
+        Map<String, NodeLine> others = liveness.present();
         others.remove(me);
         int most = others.values().stream()
                 .mapToInt(line -> line.serving().size())
                 .max()
                 .orElse(0);
         String missing = "";
-        if (!members.haveAllReported() || !owners.areServed() || !owners.isSettled(me)) {
+        if (!liveness.haveAllReported() || !owners.areServed() || !owners.isSettled(me)) {
             missing = "some shards have no owner, or are moving";
         } else if (served + 1 < most) {
             missing = "the node has " + served + " shards, and another one has " + most;

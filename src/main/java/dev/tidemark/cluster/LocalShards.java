@@ -448,7 +448,7 @@ public final class LocalShards implements ShardHost {
 
     @Override
     public Future<Void> stopLast(int number, long spentMs) {
-        FinalStop last = server(number).shard().lastOwner();
+        FinalStop last = server(number).shard().finalStop();
         long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
         return stop(number, true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
             if (last.hasLeftMark()) {

@@ -84,7 +84,7 @@ public final class Node implements ShardMap {
     private final ShardLifecycles hosted;
     private final ShardHost host;
     final Fitness fitness = new Fitness();
-    final JoinProgress arrival;
+    final JoinProgress joinProgress;
     /** Shards for which a request to change the owner is running. */
     private final Set<Integer> taking = new HashSet<>();
 
@@ -119,7 +119,7 @@ public final class Node implements ShardMap {
         probes = new Probes(liveness, probe, loop, this::nowMs);
         owners = new Owners(options.shards(), liveness);
         suspectedLosses = new SuspectedLosses(liveness, owners);
-        arrival = new JoinProgress(id, liveness, owners);
+        joinProgress = new JoinProgress(id, liveness, owners);
         hosted = new ShardLifecycles(host, loop, clock, this::changed, this::publish);
         snapshot = ClusterSnapshot.EMPTY;
     }
@@ -301,7 +301,7 @@ public final class Node implements ShardMap {
         if (leaving || draining) {
             return leaving ? NodeLine.Phase.STOPPING : NodeLine.Phase.DRAINING;
         }
-        return arrival.isOver() ? NodeLine.Phase.SERVING : NodeLine.Phase.JOINING;
+        return joinProgress.isOver() ? NodeLine.Phase.SERVING : NodeLine.Phase.JOINING;
     }
 
     /**
@@ -373,9 +373,9 @@ public final class Node implements ShardMap {
         }
         hosted.prepare(leaving || yieldsShards() ? Map.of() : offered());
         moveOneShard();
-        if (!arrival.isOver()) {
+        if (!joinProgress.isOver()) {
             Set<Integer> served = hosted.serving().keySet();
-            arrival.update(served.size(), served.stream().anyMatch(host::isInterim));
+            joinProgress.update(served.size(), served.stream().anyMatch(host::isInterim));
         }
         publish();
     }

@@ -77,7 +77,7 @@ public final class NodeAdmin implements ClusterAdmin {
                                     ? report()
                                     : peers.report(member.line().url())))
                     .toList();
-            return Future.all(asked).compose(all -> tier.map(looked -> new ClusterStatus(view, all.list(), looked)));
+            return Future.all(asked).compose(all -> tier.map(checked -> new ClusterStatus(view, all.list(), checked)));
         });
     }
 

@@ -96,20 +96,20 @@ public final class NodeHealth implements Health {
 
     @Override
     public String unsettled() {
-        return node.arrival.awaited();
+        return node.joinProgress.awaited();
     }
 
     private Check cluster() {
-        List<Integer> away = away();
+        List<Integer> unreachable = away();
         Status status = Status.OK;
         String detail = "this node serves " + served.size() + " of " + node.shards() + " shards"
                 + (node.isDraining() ? ", and is drained" : "");
         if (node.isLeaving()) {
             status = Status.FAILING;
             detail = "the node is stopping";
-        } else if (!away.isEmpty()) {
-            status = away.size() == node.shards() ? Status.FAILING : Status.WARNING;
-            detail += "; no node that it reaches serves " + away;
+        } else if (!unreachable.isEmpty()) {
+            status = unreachable.size() == node.shards() ? Status.FAILING : Status.WARNING;
+            detail += "; no node that it reaches serves " + unreachable;
         }
         for (String warning : List.of(waiting(), trouble.get(), node.fitness.warning(), node.failedStart())) {
             if (!warning.isEmpty()) {

@@ -18,11 +18,11 @@ final class Owners {
     /** Longest time for which an owner's line may omit its shard. After that, the shard counts as ownerless. */
     private static final long QUIET_MS = 2_000;
 
-    private final NodeLiveness members;
+    private final NodeLiveness liveness;
     private final List<Shard> shards = new ArrayList<>();
 
-    Owners(int shards, NodeLiveness members) {
-        this.members = members;
+    Owners(int shards, NodeLiveness liveness) {
+        this.liveness = liveness;
         for (int i = 0; i < shards; i++) {
             this.shards.add(new Shard());
         }
@@ -50,15 +50,15 @@ final class Owners {
         Shard known = shards.get(shard);
         if (row.epoch() >= known.owner.epoch() && !row.equals(known.owner)) {
             known.owner = row;
-            known.listedMs = members.watchedMs();
+            known.listedMs = liveness.watchedMs();
             known.ownerlessMs = -1;
         }
     }
 
     /** Applies the whole table. Pass the table to {@link NodeLiveness#update} first. */
     void applyTable(Rows rows) {
-        for (String node : members.names()) {
-            NodeLine line = members.line(node);
+        for (String node : liveness.names()) {
+            NodeLine line = liveness.line(node);
             if (line != null) {
                 line.serving().forEach((shard, epoch) -> {
                     if (shard < shards.size() && epoch > of(shard).epoch()) {
@@ -80,13 +80,13 @@ final class Owners {
     }
 
     private void update(int index, Shard shard) {
-        long nowMs = members.watchedMs();
-        NodeLine line = members.line(shard.owner.node());
+        long nowMs = liveness.watchedMs();
+        NodeLine line = liveness.line(shard.owner.node());
         if (line != null && line.lists(index, shard.owner.epoch())) {
             shard.listedMs = nowMs;
         }
-        boolean ownerless = members.isDead(shard.owner.node())
-                || nowMs - shard.listedMs > QUIET_MS + members.graceMs(shard.owner.node());
+        boolean ownerless = liveness.isDead(shard.owner.node())
+                || nowMs - shard.listedMs > QUIET_MS + liveness.graceMs(shard.owner.node());
         if (!ownerless) {
             shard.ownerlessMs = -1;
         } else if (shard.ownerlessMs < 0) {
@@ -108,22 +108,22 @@ final class Owners {
     /** Time for which a shard has had no owner. */
     long ownerlessForMs(int shard) {
         long sinceMs = shards.get(shard).ownerlessMs;
-        return sinceMs < 0 ? 0 : members.watchedMs() - sinceMs;
+        return sinceMs < 0 ? 0 : liveness.watchedMs() - sinceMs;
     }
 
     /** URL of the node that serves a shard; empty if there is none, or if it doesn't seem to live. */
     String url(int shard) {
         Owner owner = of(shard);
-        NodeLine line = members.line(owner.node());
+        NodeLine line = liveness.line(owner.node());
         boolean serves = line != null && line.serves(shard, owner.epoch());
-        return line != null && serves && !members.isDead(owner.node()) && !members.isRefusing(owner.node())
+        return line != null && serves && !liveness.isDead(owner.node()) && !liveness.isRefusing(owner.node())
                 ? line.url()
                 : "";
     }
 
     /** True if a node serves exactly the shards that it owns, and isn't starting or stopping any. */
     boolean isSettled(String node) {
-        NodeLine line = members.line(node);
+        NodeLine line = liveness.line(node);
         return line != null
                 && line.changing().isEmpty()
                 && IntStream.range(0, shards.size())
@@ -139,16 +139,16 @@ final class Owners {
 
     /** True if the last line of the shard's owner says that it serves the shard. */
     boolean isServed(int shard) {
-        NodeLine line = members.line(of(shard).node());
+        NodeLine line = liveness.line(of(shard).node());
         return line != null && line.serves(shard, of(shard).epoch());
     }
 
     /** Counts the shards of each living node that accepts more. */
     Placement placement() {
         Map<String, Integer> loads = new TreeMap<>();
-        for (String node : members.names()) {
-            NodeLine line = members.line(node);
-            if (line != null && line.accepting() && members.isLiving(node)) {
+        for (String node : liveness.names()) {
+            NodeLine line = liveness.line(node);
+            if (line != null && line.accepting() && liveness.isLiving(node)) {
                 loads.put(node, 0);
             }
         }

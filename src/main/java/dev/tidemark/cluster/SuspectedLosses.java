@@ -17,7 +17,7 @@ final class SuspectedLosses {
     /** Time that a living owner needs to reconnect to an older Redis, and to record its losses there. */
     private static final long MARKED_MS = 5_000;
 
-    private final NodeLiveness members;
+    private final NodeLiveness liveness;
     private final Owners owners;
     /** The suspected shards, each with the epoch of the owner that fell silent. */
     private final SortedMap<Integer, Long> suspected = new TreeMap<>();
@@ -25,8 +25,8 @@ final class SuspectedLosses {
     /** For each shard, the last owner on this node that Redis has forgotten. */
     private final Map<Integer, Owner> forgotten = new TreeMap<>();
 
-    SuspectedLosses(NodeLiveness members, Owners owners) {
-        this.members = members;
+    SuspectedLosses(NodeLiveness liveness, Owners owners) {
+        this.liveness = liveness;
         this.owners = owners;
     }
 
@@ -37,16 +37,16 @@ final class SuspectedLosses {
     void update() {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
-            if (members.hasFreshHeartbeat(owner.node())) {
+            if (liveness.hasFreshHeartbeat(owner.node())) {
                 if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     suspected.remove(shard);
                 }
             } else if (owner.epoch() > 0
-                    && !members.isNew(owner.node())
-                    && members.wentBackWithin(owner.node(), MARKED_MS)) {
+                    && !liveness.isNew(owner.node())
+                    && liveness.wentBackWithin(owner.node(), MARKED_MS)) {
                 // On an empty Redis, a new node starts with epoch 1. It never counts as the owner here, so check for it
                 // separately.
-                if (members.newcomerServes(shard)) {
+                if (liveness.newcomerServes(shard)) {
                     suspected.remove(shard);
                 } else {
                     suspected.putIfAbsent(shard, owner.epoch());
@@ -72,7 +72,7 @@ final class SuspectedLosses {
     /** True if any node suspects a loss in the shard. */
     boolean has(int shard) {
         return suspected.containsKey(shard)
-                || members.present().values().stream()
+                || liveness.present().values().stream()
                         .anyMatch(line -> line.doubts().containsKey(shard));
     }
 }

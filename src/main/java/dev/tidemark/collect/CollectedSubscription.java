@@ -126,10 +126,10 @@ final class CollectedSubscription implements Subscription, Subscriber {
     private void endAt(Chunk chunk, int notice) {
         if (state != State.CLOSED) {
             close();
-            JsonObject told = new JsonObject(Buffer.buffer(chunk.payload(notice)));
+            JsonObject reported = new JsonObject(Buffer.buffer(chunk.payload(notice)));
             subscriber.closed(
-                    new Problem(Problem.Kind.EXPIRED, "a source lacks events: " + told + "; go on after the cursor")
-                            .with("reason", told.getJsonObject("gap").getString("reason")),
+                    new Problem(Problem.Kind.EXPIRED, "a source lacks events: " + reported + "; go on after the cursor")
+                            .with("reason", reported.getJsonObject("gap").getString("reason")),
                     chunk.cursor(notice));
         }
     }

@@ -315,7 +315,7 @@ final class Collector {
                         .compose(read -> found.lacksPositions()
                                 ? found.append(List.of(found.notice()))
                                 : Future.<Void>succeededFuture().andThen(known -> startEnds.forget()))
-                        .onSuccess(told -> copies = found))
+                        .onSuccess(reported -> copies = found))
                 .onComplete(this::ended);
     }
 

@@ -56,13 +56,13 @@ final class CopyFormat {
         List<NewEvent> all = new ArrayList<>();
         List<Gap> gaps =
                 page.gaps().stream().sorted(Comparator.comparing(Gap::from)).toList();
-        int told = 0;
+        int reported = 0;
         Position at = after;
         for (Slice slice : page.events()) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 Position id = slice.chunk().position(i);
-                for (; told < gaps.size() && gaps.get(told).from().isBefore(id); told++) {
-                    Gap gap = gaps.get(told);
+                for (; reported < gaps.size() && gaps.get(reported).from().isBefore(id); reported++) {
+                    Gap gap = gaps.get(reported);
                     at = gap.to().isBefore(id) ? Position.max(at, gap.to()) : at;
                     all.add(notice(gap, at));
                 }
@@ -72,7 +72,7 @@ final class CopyFormat {
         }
         // The next page reports a gap again, unless this one has entered it.
         Position end = page.cursor().position();
-        for (Gap gap : gaps.subList(told, gaps.size())) {
+        for (Gap gap : gaps.subList(reported, gaps.size())) {
             if (gap.from().isBefore(end) && end.isAfter(after)) {
                 at = Position.max(at, Position.min(gap.to(), end));
                 all.add(notice(gap, at));

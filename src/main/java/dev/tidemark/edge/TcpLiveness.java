@@ -22,12 +22,12 @@ public final class TcpLiveness {
 
     /**
      * @param unanswered true if something was sent to the peer more than once and has no response yet
-     * @param lookMs time between two checks
+     * @param checkMs time between two checks
      * @param lostMs time without any response after which a peer is lost
      */
-    TcpLiveness(BooleanSupplier unanswered, long lookMs, long lostMs, long nowNs) {
+    TcpLiveness(BooleanSupplier unanswered, long checkMs, long lostMs, long nowNs) {
         this.unanswered = unanswered;
-        checkIntervalNs = lookMs * 1_000_000;
+        checkIntervalNs = checkMs * 1_000_000;
         lostNs = lostMs * 1_000_000;
         checkedNs = nowNs;
     }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class AgeEraser {
     private static final Logger LOG = LoggerFactory.getLogger(AgeEraser.class);
     private final ErasePorts ports;
-    private final ErasureRecorder hiding;
+    private final ErasureRecorder recorder;
     private final RemovalLog removals;
     /** The streams to check, each with the time before which it had no event at the last check. Guarded by itself. */
     private final Map<KeeperStream, Long> watched = new LinkedHashMap<>();
@@ -40,10 +40,10 @@ public final class AgeEraser {
     private volatile Function<StreamId, Future<Void>> heads = id -> Future.failedFuture("the shard isn't served yet");
     private volatile String warning = "";
 
-    public AgeEraser(ErasePorts ports, ErasureRecorder hiding, RemovalLog removals) {
+    public AgeEraser(ErasePorts ports, ErasureRecorder recorder, RemovalLog removals) {
         this.removals = removals;
         this.ports = ports;
-        this.hiding = hiding;
+        this.recorder = recorder;
     }
 
     /** @param heads calls {@link EraseCalls#erased} at the head of a spread stream */
@@ -98,7 +98,7 @@ public final class AgeEraser {
         return BoundedParallel.run(
                         ports,
                         due,
-                        stream -> eraseIfDue(stream, nowMs).onComplete(looked -> report(stream)),
+                        stream -> eraseIfDue(stream, nowMs).onComplete(checked -> report(stream)),
                         (stream, failure) -> {
                             trouble.set("old events of stream '" + stream.name() + "' can't be erased: "
                                     + failure.getMessage());
@@ -129,7 +129,7 @@ public final class AgeEraser {
         }
         if (lacksNext(stream)
                 && ports.reads().watermark(stream).isAfter(stream.erasure().through())) {
-            return hiding.recordNextEvent(stream).onSuccess(learnt -> changed(stream));
+            return recorder.recordNextEvent(stream).onSuccess(learnt -> changed(stream));
         }
         if (!stream.settings().erasesByAge()) {
             return Future.succeededFuture();
@@ -149,7 +149,7 @@ public final class AgeEraser {
 
     private Future<Void> eraseThrough(KeeperStream stream, Position bound, RemovalLog.Kind cause) {
         return countRemoved(stream)
-                .compose(before -> hiding.raiseHorizon(stream.id(), bound)
+                .compose(before -> recorder.raiseHorizon(stream.id(), bound)
                         .onSuccess(raised -> removals.add(
                                 cause, stream.name(), stream.erasure().horizon().events() - before)));
     }

@@ -222,11 +222,11 @@ public final class ErasureRecorder implements EraseCalls {
      * Waits until a checkpoint covers a collection's copy. Until then, only the copy's payload shows its source's
      * position.
      */
-    private Future<Void> awaitCheckpoint(KeeperStream stream, Position copy, int looks) {
+    private Future<Void> awaitCheckpoint(KeeperStream stream, Position copy, int checks) {
         if (!copy.isAfter(stream.prunableThrough())) {
             return Future.succeededFuture();
         }
-        if (looks == 0) {
+        if (checks == 0) {
             throw Problem.unavailable(Problem.Stored.NO, "the collection hasn't stored its progress yet; try again");
         }
         stream.pruning.checkpointWanted = copy;
@@ -237,7 +237,7 @@ public final class ErasureRecorder implements EraseCalls {
                                 ? Future.succeededFuture()
                                 : ports.targetsOrRefuse().store(checkpoints),
                         ports.pause(POLL_MS))
-                .compose(passed -> awaitCheckpoint(stream, copy, looks - 1));
+                .compose(passed -> awaitCheckpoint(stream, copy, checks - 1));
     }
 
     private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {

@@ -102,7 +102,7 @@ public final class Erasures {
         return home.target(name)
                 .compose(target -> erase.apply(target)
                         .compose(hidden -> home.erased(target.id()))
-                        .compose(told -> reads.seam(name))
+                        .compose(reported -> reads.seam(name))
                         .map(seam -> new Result(seam, target.collections())));
     }
 }

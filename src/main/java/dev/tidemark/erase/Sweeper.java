@@ -76,7 +76,7 @@ public final class Sweeper {
         }
         if (stream.isDeleted()) {
             count(stream.id(), 0);
-            sweeps.forEach(place -> place.forget(stream.id()));
+            sweeps.forEach(target -> target.forget(stream.id()));
         } else {
             track(stream.record());
         }
@@ -90,7 +90,7 @@ public final class Sweeper {
         }
         count(record.id(), erasure.entries());
         long stamp = erasure.stamp();
-        sweeps.forEach(place -> place.track(record.id(), erasure, stamp));
+        sweeps.forEach(target -> target.track(record.id(), erasure, stamp));
         compareWithTier(record.id(), erasure);
     }
 
@@ -125,8 +125,8 @@ public final class Sweeper {
     /** Stores in a stream's record the stamp up to which all four sweeps are done. */
     private Future<?> storeProgress(KeeperStream stream) {
         List<TargetSweep.Swept> all = new ArrayList<>();
-        for (TargetSweep place : sweeps) {
-            TargetSweep.Swept swept = place.swept(stream.id());
+        for (TargetSweep target : sweeps) {
+            TargetSweep.Swept swept = target.swept(stream.id());
             if (swept == null) {
                 return Future.succeededFuture();
             }
@@ -173,7 +173,7 @@ public final class Sweeper {
     public List<Supplier<Future<?>>> periodicJobs() {
         List<Supplier<Future<?>>> beats = new ArrayList<>();
         beats.add(this::compareOnceListed);
-        sweeps.forEach(place -> beats.add(place::tick));
+        sweeps.forEach(target -> beats.add(target::tick));
         return beats;
     }
 }

@@ -215,18 +215,18 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
                 .exclusively(
                         id,
                         () -> Optional.ofNullable(KeyStateFile.read(archive(id).path())))
-                .<@Nullable AdoptedKeyState>map(note -> note.orElse(null));
+                .<@Nullable AdoptedKeyState>map(keyState -> keyState.orElse(null));
     }
 
     @Override
-    public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
+    public Future<Void> keyState(LiveStream stream, AdoptedKeyState keyState) {
         StreamId id = stream.id();
         return fold.of(id)
                 .exclusively(id, () -> {
                     StreamArchive own = archive(id);
                     own.verifyFolder();
-                    KeyStateFile.write(own.path(), note);
-                    return note;
+                    KeyStateFile.write(own.path(), keyState);
+                    return keyState;
                 })
                 .mapEmpty();
     }

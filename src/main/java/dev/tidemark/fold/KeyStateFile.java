@@ -53,19 +53,19 @@ final class KeyStateFile {
                 json.getBoolean("may_go_on", false));
     }
 
-    static void write(Path folder, AdoptedKeyState note) throws IOException {
-        Disk.replace(folder.resolve(SharedQueue.KEY_STATE_FILE), text(note), false);
+    static void write(Path folder, AdoptedKeyState keyState) throws IOException {
+        Disk.replace(folder.resolve(SharedQueue.KEY_STATE_FILE), text(keyState), false);
     }
 
-    static String text(AdoptedKeyState note) {
+    static String text(AdoptedKeyState keyState) {
         JsonObject json = new JsonObject()
-                .put("began", note.began())
-                .put("owed", note.owed().entryId());
-        Position uncounted = note.uncountedAfter();
+                .put("began", keyState.began())
+                .put("owed", keyState.owed().entryId());
+        Position uncounted = keyState.uncountedAfter();
         if (uncounted != null) {
             json.put("uncounted_after", uncounted.entryId());
         }
-        if (note.mayContinue()) {
+        if (keyState.mayContinue()) {
             json.put("may_go_on", true);
         }
         return json.encode() + "\n";

@@ -190,10 +190,10 @@ final class SliceCheck {
         for (Loss loss : known) {
             if (loss.isUnread() && loss.ordinals().last() <= lastOrdinal) {
                 // Events stay in memory until they are archived, so other ordinals are void unless files were lost.
-                long proven = fold.archive.verifiedOrdinal(0);
+                long verified = fold.archive.verifiedOrdinal(0);
                 long first = loss.ordinals().first();
                 for (OrdinalRange range : accounted.missing(new OrdinalRange(
-                        Math.min(proven + 1, first), loss.ordinals().last()))) {
+                        Math.min(verified + 1, first), loss.ordinals().last()))) {
                     if (range.first() < first) {
                         OrdinalRange before = new OrdinalRange(range.first(), Math.min(range.last(), first - 1));
                         records.add(new Loss(0, loss.from(), loss.through(), before, Loss.Kind.VOID));

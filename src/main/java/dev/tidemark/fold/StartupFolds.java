@@ -81,10 +81,10 @@ public final class StartupFolds {
         while (checking < CHECKS_MAX && !unseen.isEmpty()) {
             checking++;
             LiveStream stream = unseen.remove();
-            check(stream).onComplete(looked -> {
+            check(stream).onComplete(checked -> {
                 checking--;
-                if (looked.failed()) {
-                    again(unseen, stream, looked.cause());
+                if (checked.failed()) {
+                    again(unseen, stream, checked.cause());
                 }
                 next();
             });

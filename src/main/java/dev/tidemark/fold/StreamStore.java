@@ -245,11 +245,11 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     }
 
     @Override
-    public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
+    public Future<Void> keyState(LiveStream stream, AdoptedKeyState keyState) {
         return change(
                 stream.id(),
-                () -> queue.changes().storeKeyState(stream.id(), KeyStateFile.text(note)),
-                () -> folders.keyState(stream, note));
+                () -> queue.changes().storeKeyState(stream.id(), KeyStateFile.text(keyState)),
+                () -> folders.keyState(stream, keyState));
     }
 
     /** Prepares a stream for a time without use; see {@link QueueChanges#rest}. Completes when its fold has nothing under way. */

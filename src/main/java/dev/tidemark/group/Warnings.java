@@ -24,7 +24,7 @@ public final class Warnings {
     private static final int NOTICES_MAX = 20;
 
     private final Clock clock;
-    private final Map<String, Warning> notices = new ConcurrentSkipListMap<>();
+    private final Map<String, Warning> warnings = new ConcurrentSkipListMap<>();
 
     private record Warning(String text, long untilNs) {}
 
@@ -52,8 +52,8 @@ public final class Warnings {
 
     private void put(Object subject, String text, long lifetimeMs, Predicate<String> isSame) {
         String key = subject.toString();
-        if (notices.containsKey(key) || current().size() < NOTICES_MAX) {
-            Warning before = notices.put(key, new Warning(text, clock.monotonicNs() + lifetimeMs * 1_000_000));
+        if (warnings.containsKey(key) || current().size() < NOTICES_MAX) {
+            Warning before = warnings.put(key, new Warning(text, clock.monotonicNs() + lifetimeMs * 1_000_000));
             if (before == null || !isSame.test(before.text)) {
                 LOG.warn("{}: {}", key, text);
             }
@@ -61,15 +61,15 @@ public final class Warnings {
     }
 
     public void clear(Object subject) {
-        if (!notices.isEmpty()) {
-            notices.remove(subject.toString());
+        if (!warnings.isEmpty()) {
+            warnings.remove(subject.toString());
         }
     }
 
     public List<String> current() {
         long nowNs = clock.monotonicNs();
-        notices.values().removeIf(notice -> notice.untilNs - nowNs < 0);
-        return notices.entrySet().stream()
+        warnings.values().removeIf(notice -> notice.untilNs - nowNs < 0);
+        return warnings.entrySet().stream()
                 .map(notice -> notice.getKey() + ": " + notice.getValue().text)
                 .toList();
     }

@@ -123,10 +123,10 @@ final class HealthRoutes {
                     JsonObject.of("status", check.status().text(), "detail", check.detail(), "since", check.sinceMs());
             checks.put(check.name(), check.status() == Status.OK ? one : one.put("runbook", check.runbook()));
         }
-        JsonObject answer = JsonObject.of("status", worst.text());
+        JsonObject response = JsonObject.of("status", worst.text());
         if (exchange.caller().isAdmin()) {
-            answer.put("checks", checks);
+            response.put("checks", checks);
         }
-        exchange.json(worst == Status.FAILING ? 503 : 200, new JsonOut(512).value(answer));
+        exchange.json(worst == Status.FAILING ? 503 : 200, new JsonOut(512).value(response));
     }
 }

@@ -79,7 +79,7 @@ public final class HttpEdge extends VerticleBase {
     private final IdentityHashMap<HttpConnection, ClientConnection> peers = new IdentityHashMap<>();
 
     private volatile @Nullable HttpServer server;
-    private @Nullable RequestForwarder front;
+    private @Nullable RequestForwarder forwarder;
     private boolean stopping;
     private Runnable cancelTick = () -> {};
     /** Number of ticks since the last request. */
@@ -133,7 +133,8 @@ public final class HttpEdge extends VerticleBase {
 
     @Override
     public Future<?> start() {
-        front = cluster == null ? null : new RequestForwarder(vertx, cluster, options, spreads, routes::handle, clock);
+        forwarder =
+                cluster == null ? null : new RequestForwarder(vertx, cluster, options, spreads, routes::handle, clock);
         HttpServer starting = vertx.createHttpServer(serverOptions());
         server = starting;
         starting.connectionHandler(this::connected);
@@ -180,7 +181,7 @@ public final class HttpEdge extends VerticleBase {
             var unused = peer.channel.close();
             return;
         }
-        peer.intake.install();
+        peer.backPressure.install();
         ChannelPipeline pipeline = peer.channel.pipeline();
         pipeline.replace(HttpRequestDecoder.class, "httpDecoder", new RequestDecoder(options.headerBytesMax(), peer));
         if (options.webSocketCompression()) {
@@ -199,14 +200,14 @@ public final class HttpEdge extends VerticleBase {
         return follow.makesRoom()
                 || consumers.makesRoom()
                 || liveReads.makesRoom()
-                || (front != null && front.makesRoom());
+                || (forwarder != null && forwarder.makesRoom());
     }
 
     /** True while a request or a subscription is under way. */
     private boolean isBusy() {
         return follow.isBusy()
                 || consumers.isBusy()
-                || (front != null && front.isBusy())
+                || (forwarder != null && forwarder.isBusy())
                 || peers.values().stream().anyMatch(ClientConnection::busy);
     }
 
@@ -229,8 +230,8 @@ public final class HttpEdge extends VerticleBase {
         follow.tick(nowNs);
         consumers.tick(nowNs);
         liveReads.tick(nowNs);
-        if (front != null) {
-            front.tick(nowNs);
+        if (forwarder != null) {
+            forwarder.tick(nowNs);
         }
         quietTicks = isBusy() ? 0 : quietTicks + 1;
         if (quietTicks < QUIET_TICKS_MAX) {
@@ -262,7 +263,7 @@ public final class HttpEdge extends VerticleBase {
         }
         exchange.guard(() -> {
             exchange.target = RequestTarget.parse(request.uri());
-            if (stopping && front == null && !Routes.isServedWhileStopping(exchange)) {
+            if (stopping && forwarder == null && !Routes.isServedWhileStopping(exchange)) {
                 exchange.refuseAndClose(ProblemJson.of(
                         Problem.unavailable(Problem.Stored.NO, "the server is stopping; nothing was stored")));
             } else if (admission.admits(exchange) && !isForwarded(exchange)) {
@@ -276,13 +277,13 @@ public final class HttpEdge extends VerticleBase {
      * its response. So clients move to another node without an error.
      */
     private boolean isForwarded(Exchange exchange) {
-        if (front == null) {
+        if (forwarder == null) {
             return false;
         }
         if (stopping) {
             exchange.peer.closeSoon();
         }
-        return front.takes(exchange);
+        return forwarder.takes(exchange);
     }
 
     /** Begins an exchange; null if its connection accepts no further request. */
@@ -330,8 +331,8 @@ public final class HttpEdge extends VerticleBase {
         return quiet.future().eventually(() -> {
             consumers.kill();
             follow.kill();
-            if (front != null) {
-                front.kill();
+            if (forwarder != null) {
+                forwarder.kill();
             }
             return server == null ? Future.succeededFuture() : server.close();
         });
@@ -339,8 +340,8 @@ public final class HttpEdge extends VerticleBase {
 
     private void awaitQuiet(Promise<Void> quiet, long sinceNs) {
         long passedMs = (clock.monotonicNs() - sinceNs) / 1_000_000;
-        if (front != null) {
-            front.stop();
+        if (forwarder != null) {
+            forwarder.stop();
         }
         boolean busy =
                 isBusy() || (!peers.isEmpty() && passedMs < options.timeouts().partMs());

@@ -147,16 +147,16 @@ public final class MemberRoutes {
     void keys(Exchange exchange, StreamName name, Parameters parameters, int n) {
         exchange.on(
                 new DirectTail(spreading(name).map()).keys(name, named(parameters), n, limits.pageBytesMax()),
-                answers -> exchange.json(200, keys(answers)));
+                responses -> exchange.json(200, keys(responses)));
     }
 
-    private JsonOut keys(DirectTail.MemberResponses answers) {
-        Spread spread = answers.spread();
+    private JsonOut keys(DirectTail.MemberResponses responses) {
+        Spread spread = responses.spread();
         Generation generation = spread.generation();
         JsonOut json = head(spread).ascii(",\"members\":[");
         String separator = "";
-        for (Map.Entry<Integer, MemberCalls.Keys> answer : answers.keys().entrySet()) {
-            keys(generation, answer.getValue(), member(spread, answer.getKey(), json.ascii(separator)))
+        for (Map.Entry<Integer, MemberCalls.Keys> response : responses.keys().entrySet()) {
+            keys(generation, response.getValue(), member(spread, response.getKey(), json.ascii(separator)))
                     .ascii("}");
             separator = ",";
         }

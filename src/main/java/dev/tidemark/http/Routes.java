@@ -60,18 +60,18 @@ final class Routes {
             ConsumerRoutes consumers,
             DurableRoutes durable,
             Limits limits,
-            HttpMetrics figures,
+            HttpMetrics metrics,
             Clock clock) {
         this.backend = backend;
         this.durable = durable;
         MemberRoutes members = new MemberRoutes(backend, limits);
-        append = new AppendRoute(backend, limits, figures, clock);
+        append = new AppendRoute(backend, limits, metrics, clock);
         read = new ReadRoutes(backend, members, follow, limits);
         router = Router.router(vertx);
         StreamRoutes streams = new StreamRoutes(backend, members);
         HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
         ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
-        at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, figures, clock)::handle, HttpMethod.POST);
+        at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, metrics, clock)::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
         at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);

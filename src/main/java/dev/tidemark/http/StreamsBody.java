@@ -44,7 +44,7 @@ public final class StreamsBody {
         exchange.body.collect("body", BYTES_MAX, (body, share) -> {
             Future<Map<String, @Nullable Object>> parsed = body.length() <= SMALL_BYTES_MAX
                     ? Future.succeededFuture(body).map(StreamsBody::parse)
-                    : exchange.peer.intake.withRoom(
+                    : exchange.peer.backPressure.withRoom(
                             PARSED_FACTOR * body.length(),
                             false,
                             () -> context.executeBlocking(() -> parse(body), false));

@@ -116,7 +116,7 @@ final class TailsRoute {
         ManyTails tails = new ManyTails(
                 backend.reads(),
                 new ManyTails.Query(names, cursors, n, view, bytesMax, caller::mayRead),
-                exchange.peer.intake.clients(),
+                exchange.peer.backPressure.clients(),
                 loop);
         exchange.on(tails.read(), page -> respond(page, listed));
     }

@@ -189,10 +189,10 @@ public final class StreamIngest implements Ingest {
     @Override
     public Future<StreamInfo> describe(StreamName name) {
         return streams.lookUp(name)
-                .compose(stream -> stream == null ? Future.failedFuture(streams.absent(name)) : look(stream));
+                .compose(stream -> stream == null ? Future.failedFuture(streams.absent(name)) : check(stream));
     }
 
-    private Future<StreamInfo> look(LiveStream stream) {
+    private Future<StreamInfo> check(LiveStream stream) {
         return streams.queryAdopted(stream).map(adopted -> info(stream, adopted));
     }
 

@@ -31,7 +31,8 @@ public final class AdoptedStreams implements AdoptedWriter {
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
-                        : notes.keyState(stream).map(note -> end.with(note == null ? copiedNote(stream) : note)));
+                        : notes.keyState(stream)
+                                .map(keyState -> end.with(keyState == null ? copiedNote(stream) : keyState)));
     }
 
     /**
@@ -54,8 +55,8 @@ public final class AdoptedStreams implements AdoptedWriter {
     }
 
     @Override
-    public Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState note) {
-        return notes.keyState(stream, note);
+    public Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState keyState) {
+        return notes.keyState(stream, keyState);
     }
 
     @Override

@@ -84,7 +84,7 @@ public final class IdleStreams {
         int journals = (int) idle.journalsFrom(StreamName.journalPrefix("")).count();
         directory.count.addIdle(young.count() - journals, journals);
         for (KeeperStream found : directory.view()) {
-            found.idling = new IdleState(idle);
+            found.idleState = new IdleState(idle);
             begin(found);
         }
         directory.idle = idle;
@@ -104,7 +104,7 @@ public final class IdleStreams {
                 && !stream.record().staysDirect()
                 && !stream.id().generation().isAdopted();
         State first = mayHaveRow ? State.AWAKE : State.PINNED;
-        stream.idling().change(now -> now == State.CREATING ? first : now);
+        stream.idleState().change(now -> now == State.CREATING ? first : now);
     }
 
     /** Sets the age at which archive files are removed from the disk, and remain only in the tier. */
@@ -135,7 +135,7 @@ public final class IdleStreams {
         handles.compute(name.value(), (same, before) -> {
             KeeperStream held = before == null ? null : before.get();
             if (held != null && !held.isDeleted()) {
-                found.set(held.idling().state() == State.CREATING ? null : held);
+                found.set(held.idleState().state() == State.CREATING ? null : held);
                 return before;
             }
             YoungStreams.Young stored = young.find(name);
@@ -154,27 +154,27 @@ public final class IdleStreams {
 
     private KeeperStream idle(YoungStreams.Young stored) {
         KeeperStream stream = directory.stream(directory.catalog.entryFor(stored.record()), false);
-        stream.idling = new IdleState(this);
+        stream.idleState = new IdleState(this);
         becomeIdle(stream, stored);
         return stream;
     }
 
     private void becomeIdle(KeeperStream stream, YoungStreams.Young stored) {
-        IdleState idling = stream.idling();
+        IdleState idleState = stream.idleState();
         Finish finish = stored.finish();
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.finished(finish);
-        idling.last = stored.last();
+        idleState.last = stored.last();
         boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
         State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
-        idling.change(now -> stream.id().generation().isAdopted() ? State.IDLE_ADOPTED : idle);
+        idleState.change(now -> stream.id().generation().isAdopted() ? State.IDLE_ADOPTED : idle);
     }
 
     boolean isBeingCreated(String name) {
         Handle handle = handles.get(name);
         KeeperStream held = handle == null ? null : handle.get();
-        return held != null && held.idling().state() == State.CREATING;
+        return held != null && held.idleState().state() == State.CREATING;
     }
 
     /** True if memory has the newest events of an idle stream. */
@@ -205,7 +205,7 @@ public final class IdleStreams {
      * from that record.
      */
     void creating(KeeperStream stream) {
-        stream.idling = new IdleState(this);
+        stream.idleState = new IdleState(this);
         forgetCleared();
         handles.put(stream.name().value(), YieldPoints.weak(new Handle(stream, cleared)));
     }
@@ -221,12 +221,12 @@ public final class IdleStreams {
      */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
-        IdleState idling = stream == null ? IdleState.NEVER : stream.idling;
-        if (stream == null || idling.state().staysAwake()) {
+        IdleState idleState = stream == null ? IdleState.NEVER : stream.idleState;
+        if (stream == null || idleState.state().staysAwake()) {
             return change.get();
         }
         synchronized (this) {
-            idling.changes++;
+            idleState.changes++;
         }
         // If a keeper has just made the stream idle, it closes the stream before it handles this opening. A stream that
         // is storing a loss isn't opened: its opening waits for this change, and it has its keys and can't become idle.
@@ -235,9 +235,9 @@ public final class IdleStreams {
                 : Future.succeededFuture();
         return open.compose(opened -> change.get()).andThen(ended -> {
             synchronized (this) {
-                idling.changes--;
-                idling.wasChanged = true;
-                idling.isUsed = true;
+                idleState.changes--;
+                idleState.wasChanged = true;
+                idleState.isUsed = true;
             }
         });
     }
@@ -245,7 +245,7 @@ public final class IdleStreams {
     /** Wakes a stream, and never lets it become idle again. */
     synchronized void keepAwake(KeeperStream stream) {
         wake(stream);
-        stream.idling().change(State::pinned);
+        stream.idleState().change(State::pinned);
     }
 
     /**
@@ -260,10 +260,10 @@ public final class IdleStreams {
         if (stream == null || !stream.id().equals(id)) {
             throw Problem.noStream(id.name());
         }
-        if (stream.idling().state().lacksKeys()) {
+        if (stream.idleState().state().lacksKeys()) {
             throw new Problem(Problem.Kind.UNAVAILABLE, "stream '" + id.name() + "' isn't open");
         }
-        stream.idling().wasChanged = true;
+        stream.idleState().wasChanged = true;
         return stream;
     }
 
@@ -273,9 +273,9 @@ public final class IdleStreams {
      * unnoticed, since a direct stream doesn't need it.
      */
     public boolean isRegistered(KeeperStream stream) {
-        Future<?> asked = stream.idling().registration;
+        Future<?> asked = stream.idleState().registration;
         if (asked == null || asked.failed()) {
-            stream.idling().registration = directory.whileUnchanged(stream, () -> keys.register(stream.record()));
+            stream.idleState().registration = directory.whileUnchanged(stream, () -> keys.register(stream.record()));
         }
         return asked != null && asked.succeeded();
     }
@@ -290,7 +290,7 @@ public final class IdleStreams {
     public void foundAwake(StreamName name, boolean isRegistered) {
         KeeperStream stream = Objects.requireNonNull(find(name));
         State found = State.AWAKE;
-        if (stream.idling().state().lacksKeys()) {
+        if (stream.idleState().state().lacksKeys()) {
             // The registry may be lost later. So if the last acknowledgement isn't known exactly, the stripe itself
             // remembers whether the registry has listed it.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
@@ -310,7 +310,7 @@ public final class IdleStreams {
      */
     public @Nullable KeeperStream wake(StreamId id) {
         KeeperStream stream = directory.find(id);
-        Optional.ofNullable(stream).ifPresent(found -> found.idling().wake(found));
+        Optional.ofNullable(stream).ifPresent(found -> found.idleState().wake(found));
         return stream;
     }
 
@@ -321,12 +321,12 @@ public final class IdleStreams {
 
     private void wake(KeeperStream stream, State awake) {
         synchronized (this) {
-            if (!stream.idling().state().isIdle()) {
+            if (!stream.idleState().state().isIdle()) {
                 return;
             }
             directory.count.woke(stream);
             directory.awake.put(stream.name().value(), stream);
-            stream.idling().change(idle -> idle.staysAwake() ? State.PINNED : awake);
+            stream.idleState().change(idle -> idle.staysAwake() ? State.PINNED : awake);
         }
         notifyWatchers(stream);
         directory.stored(stream);
@@ -334,11 +334,11 @@ public final class IdleStreams {
 
     /** See {@link IdleState#restoreKeys}. */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
-        IdleState idling = stream.idling();
-        State state = idling.state();
+        IdleState idleState = stream.idleState();
+        State state = idleState.state();
         if (state == State.FOUND_UNREGISTERED) {
             // Without an entry in the registry, a start after a crash of the machine would treat the stream as idle.
-            return keys.register(stream.record()).onSuccess(there -> idling.change(State::withKeys));
+            return keys.register(stream.record()).onSuccess(there -> idleState.change(State::withKeys));
         }
         if (!state.lacksKeys()) {
             return Future.succeededFuture();
@@ -351,9 +351,9 @@ public final class IdleStreams {
         }
         return directory
                 .callers
-                .here(idling.removal)
+                .here(idleState.removal)
                 .transform(ended -> keys.wake(stream.record(), watermark))
-                .onSuccess(there -> idling.change(State::withKeys));
+                .onSuccess(there -> idleState.change(State::withKeys));
     }
 
     /**
@@ -461,13 +461,13 @@ public final class IdleStreams {
      * @return false if the stream stays awake
      */
     boolean makeIdle(KeeperStream stream) {
-        IdleState idling = stream.idling();
+        IdleState idleState = stream.idleState();
         YoungStreams.Young stored;
         synchronized (this) {
             stored = young.find(stream.name());
-            if (idling.state().staysAwake()
-                    || idling.changes > 0
-                    || idling.wasChanged
+            if (idleState.state().staysAwake()
+                    || idleState.changes > 0
+                    || idleState.wasChanged
                     || stored == null
                     || !stored.record().id().equals(stream.id())) {
                 return false;
@@ -483,9 +483,9 @@ public final class IdleStreams {
         scheduleWakeUp(stored, stream.settings(), stream.newest(), isPruned);
         notifyWatchers(stream);
         directory.stored(stream);
-        idling.removal = directory
+        idleState.removal = directory
                 .callers
-                .here(idling.removal)
+                .here(idleState.removal)
                 .transform(before -> keys.unregister(stream, stored.last()))
                 .onFailure(failure -> wake(stream));
         return true;

@@ -63,8 +63,8 @@ public final class Keeper {
     private long pauseMs = TICK_MS;
 
     private Runnable sooner = () -> {};
-    private long retireLookNs;
-    private volatile KeeperFailure breakdown = KeeperFailure.NONE;
+    private long retireCheckNs;
+    private volatile KeeperFailure keeperFailure = KeeperFailure.NONE;
 
     Keeper(
             Clock clock,
@@ -74,8 +74,8 @@ public final class Keeper {
             KeeperLimits limits,
             MemoryBudget memory,
             KeeperCounters counters) {
-        MemoryEviction relief = new MemoryEviction(memory, clock);
-        this.loop = new KeeperLoop(clock, connector, archive, reservation, limits, relief, counters);
+        MemoryEviction eviction = new MemoryEviction(memory, clock);
+        this.loop = new KeeperLoop(clock, connector, archive, reservation, limits, eviction, counters);
         this.rounds = new ForeignEntryCheck.Rounds<>(clock, stripes.values(), StripeOwner::checkForeignEntries);
     }
 
@@ -103,7 +103,7 @@ public final class Keeper {
         if (there != null) {
             return there;
         }
-        stream.idling().wake(stream);
+        stream.idleState().wake(stream);
         loop.memory.idleTails.drop(stream);
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
@@ -141,10 +141,10 @@ public final class Keeper {
 
     /** See {@link Keepers#makeIdle}. */
     boolean makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
-        StripeOwner stripe = stream.idling().mayBecomeIdle() ? stripe(stream, 0) : null;
+        StripeOwner stripe = stream.idleState().mayBecomeIdle() ? stripe(stream, 0) : null;
         if (stripe == null
                 || !stripe.mayBecomeIdle(folded, lostThrough)
-                || !stream.idling().owner().makeIdle(stream)) {
+                || !stream.idleState().owner().makeIdle(stream)) {
             return false;
         }
         StripeId id = stream.stripe(0);
@@ -153,7 +153,7 @@ public final class Keeper {
         var unused = stripe.close();
         stream.markClosed();
         // If the process is killed before this point, the next start treats the stream as awake, and removes its keys.
-        stream.idling().removal.onSuccess(removed -> {
+        stream.idleState().removal.onSuccess(removed -> {
             if (!stripes.containsKey(id)) {
                 loop.reservation.acknowledged().of(id).forget();
             }
@@ -167,7 +167,7 @@ public final class Keeper {
      */
     public void brokeDown(KeeperFailure now, Throwable failure, StripeOwner failed, StripeOwner successor) {
         LOG.error("{}", now.what(), failure);
-        breakdown = now;
+        keeperFailure = now;
         if (stripes.replace(failed.context.stripe, failed, successor)) {
             stopTicking(failed);
             watch(successor);
@@ -176,7 +176,7 @@ public final class Keeper {
 
     /** Describes this keeper's unexpected failure in the last minutes; empty if there was none. Any thread. */
     public String brokeDownLately() {
-        return breakdown.lately(loop.clock.monotonicNs());
+        return keeperFailure.lately(loop.clock.monotonicNs());
     }
 
     /** True if no append waits for its response, so that the server can stop cleanly. */
@@ -227,8 +227,8 @@ public final class Keeper {
     }
 
     /** Sets a callback for the moment when {@link #pauseMs} becomes shorter. */
-    void onSooner(Runnable told) {
-        sooner = told;
+    void onSooner(Runnable reported) {
+        sooner = reported;
     }
 
     /** Reconnects, runs the stripes' timers and frees memory. Called at least every {@link #pauseMs}. */
@@ -277,8 +277,8 @@ public final class Keeper {
     private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
         long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_LOOK_NS);
-        if (nowNs - retireLookNs >= pauseNs) {
-            retireLookNs = nowNs;
+        if (nowNs - retireCheckNs >= pauseNs) {
+            retireCheckNs = nowNs;
             stripes.values().forEach(StripeOwner::retireIfUnused);
         }
     }

@@ -305,9 +305,9 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     }
 
     private Future<Boolean> all(Predicate<Keeper> is) {
-        List<Future<Boolean>> answers = new ArrayList<>();
-        keepers.forEach(verticle -> answers.add(call(verticle, keeper -> Future.succeededFuture(is.test(keeper)))));
-        return Future.all(answers).map(all -> all.<Boolean>list().stream().allMatch(yes -> yes));
+        List<Future<Boolean>> responses = new ArrayList<>();
+        keepers.forEach(verticle -> responses.add(call(verticle, keeper -> Future.succeededFuture(is.test(keeper)))));
+        return Future.all(responses).map(all -> all.<Boolean>list().stream().allMatch(yes -> yes));
     }
 
     // ---- metrics, for any thread ----

@@ -92,10 +92,10 @@ public final class KeeperStream implements LiveStream {
     public final LongAdder appendedBytes = new LongAdder();
 
     /** Null unless this is a member of a spread stream. */
-    public final @Nullable MemberProgress siblings;
+    public final @Nullable MemberProgress memberProgress;
 
     /** Set before anybody else sees the stream. */
-    volatile IdleState idling = IdleState.NEVER;
+    volatile IdleState idleState = IdleState.NEVER;
 
     /** True if this process has created the stream, and the stream hasn't been idle since. */
     private volatile boolean createdHere;
@@ -118,7 +118,7 @@ public final class KeeperStream implements LiveStream {
     public volatile long idsSteppedMs;
 
     /** Supplies the shard's collections, or null while there are none. Set before other threads see the stream. */
-    Supplier<@Nullable CollectionHooks> copying = () -> null;
+    Supplier<@Nullable CollectionHooks> collectionHooks = () -> null;
 
     /**
      * Time that the stream's creation has waited for room in Redis. It counts towards the wait of the first append,
@@ -144,7 +144,7 @@ public final class KeeperStream implements LiveStream {
             Consumer<KeeperStream> onChange,
             Consumer<KeeperStream> onStored) {
         this.entry = entry;
-        this.siblings = entry.record().membership() == null ? null : new MemberProgress();
+        this.memberProgress = entry.record().membership() == null ? null : new MemberProgress();
         this.createdHere = createdHere;
         // New ids must lie above the erased ones, or they would be hidden too. After a restore, only the record may
         // show these.
@@ -185,7 +185,9 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public ArchiveCut archiveCut() {
-        return siblings == null ? pruning.cut() : siblings.cutFor(settings().archiveMaxBytes());
+        return memberProgress == null
+                ? pruning.cut()
+                : memberProgress.cutFor(settings().archiveMaxBytes());
     }
 
     @Override
@@ -215,17 +217,17 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public Position newIdsAbove() {
-        return siblings == null && settings().arrivesInOrder() ? published(0).openedAbove : Position.ZERO;
+        return memberProgress == null && settings().arrivesInOrder() ? published(0).openedAbove : Position.ZERO;
     }
 
     @Override
     public Position reached() {
-        return siblings == null ? Position.ZERO : siblings.reached();
+        return memberProgress == null ? Position.ZERO : memberProgress.reached();
     }
 
     @Override
     public Position finalThrough() {
-        return siblings == null ? frontier() : siblings.sealed();
+        return memberProgress == null ? frontier() : memberProgress.sealed();
     }
 
     @Override
@@ -249,7 +251,7 @@ public final class KeeperStream implements LiveStream {
 
     /** True if other stripes or members have events of the same stream. */
     public boolean isMerged() {
-        return siblings != null || stripes.size() > 1;
+        return memberProgress != null || stripes.size() > 1;
     }
 
     @Override
@@ -341,7 +343,7 @@ public final class KeeperStream implements LiveStream {
 
     /** Records a request, so that the stream stays awake and its keepers keep its events in memory for a while. */
     void used() {
-        idling.touch();
+        idleState.touch();
         for (Stripe stripe : stripes) {
             if (!stripe.isUsed) {
                 stripe.isUsed = true;
@@ -363,7 +365,7 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public boolean isWatchable() {
-        return idling.mayBecomeIdle() || isIdleAndWhole();
+        return idleState.mayBecomeIdle() || isIdleAndWhole();
     }
 
     @Override
@@ -390,23 +392,23 @@ public final class KeeperStream implements LiveStream {
 
     // ---- idle and awake ----
 
-    public IdleState idling() {
-        return idling;
+    public IdleState idleState() {
+        return idleState;
     }
 
     @Override
     public boolean isIdle() {
-        return idling.state().isIdle();
+        return idleState.state().isIdle();
     }
 
     @Override
     public boolean isIdleAndWhole() {
-        return idling.state() == IdleState.State.IDLE_WHOLE;
+        return idleState.state() == IdleState.State.IDLE_WHOLE;
     }
 
     @Override
     public List<Slice> idleTail() {
-        return idling.tail;
+        return idleState.tail;
     }
 
     @Override
@@ -431,17 +433,17 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public boolean isYoung() {
-        return idling.isYoung(id());
+        return idleState.isYoung(id());
     }
 
     @Override
     public boolean isNewAndYoung() {
-        return createdHere && idling.mayBecomeIdle() && isYoung();
+        return createdHere && idleState.mayBecomeIdle() && isYoung();
     }
 
     /** The newest event that is known without an opening. */
     public Position newestKnown() {
-        return Position.max(newest(), idling.last);
+        return Position.max(newest(), idleState.last);
     }
 
     /** Resets the published state when the stream becomes idle, as if it had never been opened. */
@@ -458,7 +460,7 @@ public final class KeeperStream implements LiveStream {
     public void publish(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
-        CollectionHooks collections = copying.get();
+        CollectionHooks collections = collectionHooks.get();
         if (collections != null
                 && snapshot.isOpen()
                 && !(before.isOpen()

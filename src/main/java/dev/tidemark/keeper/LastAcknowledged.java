@@ -32,7 +32,7 @@ public interface LastAcknowledged {
         long ordinal();
 
         /** Entry and ordinal together, by which an opening verifies that a live log belongs to this stripe. */
-        default ExpectedEntry witness() {
+        default ExpectedEntry expected() {
             return new ExpectedEntry(entry(), ordinal());
         }
 

@@ -142,11 +142,11 @@ public final class Lifetimes {
                 || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
             return Long.MAX_VALUE;
         }
-        long keyLookMs = stream.adoption() == null
+        long keyCheckMs = stream.adoption() == null
                 ? Long.MAX_VALUE
                 : clock.retentionMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
         return Math.min(
-                keyLookMs,
+                keyCheckMs,
                 Math.min(Math.max(expiresMs(stream), stream.life.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
@@ -222,7 +222,7 @@ public final class Lifetimes {
     }
 
     private Future<Void> removeIfCopied(KeeperStream stream) {
-        CollectionHooks collections = streams.copying;
+        CollectionHooks collections = streams.collectionHooks;
         return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
                 .compose(delayMs -> {
                     if (delayMs == 0) {

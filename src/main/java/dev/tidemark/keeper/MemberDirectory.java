@@ -55,9 +55,9 @@ public final class MemberDirectory {
 
     /** Moves a member's frontier up to an event of another member. */
     public void reach(KeeperStream member, Position newest) {
-        MemberProgress siblings = Objects.requireNonNull(member.siblings);
-        if (newest.isAfter(siblings.reached())) {
-            siblings.reach(newest);
+        MemberProgress memberProgress = Objects.requireNonNull(member.memberProgress);
+        if (newest.isAfter(memberProgress.reached())) {
+            memberProgress.reach(newest);
             streams.keepers.reach(member);
         }
     }

@@ -82,7 +82,7 @@ public final class StreamDirectory implements Streams {
     /** True if a cluster may have assigned the shard to another node. */
     volatile BooleanSupplier mayBeTakenOver = () -> false;
     /** Null until the shard has a collection. */
-    volatile @Nullable CollectionHooks copying;
+    volatile @Nullable CollectionHooks collectionHooks;
 
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
@@ -152,7 +152,7 @@ public final class StreamDirectory implements Streams {
 
     KeeperStream stream(CatalogEntry entry, boolean isNew) {
         KeeperStream stream = new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
-        stream.copying = () -> copying;
+        stream.collectionHooks = () -> collectionHooks;
         return stream;
     }
 
@@ -160,7 +160,7 @@ public final class StreamDirectory implements Streams {
 
     /** Connects the streams to the shard's collections. Called when the shard gets its first collection. */
     public void copyWith(CollectionHooks collections) {
-        copying = collections;
+        collectionHooks = collections;
     }
 
     @Override
@@ -174,7 +174,7 @@ public final class StreamDirectory implements Streams {
             // The read that follows may reach the next owner, whose sources have newer events.
             return Future.succeededFuture(Collected.unknown(doubt.detail()));
         }
-        CollectionHooks collections = copying;
+        CollectionHooks collections = collectionHooks;
         return collections == null
                 ? Future.succeededFuture(Collected.unknown(""))
                 : collections.collected(stream, waitMs);
@@ -221,7 +221,7 @@ public final class StreamDirectory implements Streams {
         watchers.add(watcher);
     }
 
-    private void tell(KeeperStream stream) {
+    private void report(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
         stored(stream);
     }
@@ -565,7 +565,7 @@ public final class StreamDirectory implements Streams {
                         others.created(stream);
                     }
                     lifetimes.doubted.written(stream);
-                    tell(stream);
+                    report(stream);
                     return new Created(stream, true);
                 })
                 .onFailure(failure -> count.remove(stream))
@@ -588,12 +588,12 @@ public final class StreamDirectory implements Streams {
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
                         lifetimes.doubted.written(stream);
                     }
-                    if (stream.isIdle() || stream.idling().isUnopened()) {
+                    if (stream.isIdle() || stream.idleState().isUnopened()) {
                         // Opening wakes the stream, so that periodic jobs see the new settings.
                         var unused = stream.open();
                     }
                     stream.changes.changed();
-                    tell(stream);
+                    report(stream);
                     return stream.settings().acceptanceWindowMs() > 0
                             ? keepers.openWindow(stream)
                             : Future.succeededFuture();
@@ -654,7 +654,7 @@ public final class StreamDirectory implements Streams {
 
     /** Deletes a stream, after collections have copied its events. The caller holds the lock of its name. */
     Future<String> remove(KeeperStream stream) {
-        CollectionHooks collections = copying;
+        CollectionHooks collections = collectionHooks;
         return collections == null || !collections.isSource(stream)
                 ? remove(stream, sources::stopAdopting)
                 : stream.life.gate.afterAppends(
@@ -674,13 +674,13 @@ public final class StreamDirectory implements Streams {
         listed.begin(stream.name());
         return catalog.markDeleted(stream.entry)
                 .compose(marked -> {
-                    if (stream.idling != IdleState.NEVER) {
-                        stream.idling().owner().keepAwake(stream);
+                    if (stream.idleState != IdleState.NEVER) {
+                        stream.idleState().owner().keepAwake(stream);
                     }
                     awake.remove(stream.name().value());
                     count.remove(stream);
                     stream.markDeleted();
-                    tell(stream);
+                    report(stream);
                     remember(stream.name(), stream.newest().ms());
                     return stream.adoption() == null
                             ? Future.succeededFuture("")
@@ -715,7 +715,7 @@ public final class StreamDirectory implements Streams {
                         count.addAnyway(stream);
                         stream.isRenewed = true;
                         stream.markDeleted();
-                        List.of(stream, fresh, kept).forEach(this::tell);
+                        List.of(stream, fresh, kept).forEach(this::report);
                         LOG.info("the key of stream '{}' was written anew; its past is '{}'", stream.name(), past);
                         return (LiveStream) fresh;
                     })

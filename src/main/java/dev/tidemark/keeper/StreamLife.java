@@ -52,13 +52,13 @@ public final class StreamLife {
      * lifetime at any moment.
      */
     <T> Future<T> guarded(CallerContext callers, Supplier<Future<T>> append) {
-        stream.idling().touch();
+        stream.idleState().touch();
         return gate.runAppend(callers, append);
     }
 
     /** The reason why the stream can't be finished; null if it can. */
     public @Nullable Problem refusalOfFinish() {
-        return stream.siblings == null && stream.settings().arrivesInOrder()
+        return stream.memberProgress == null && stream.settings().arrivesInOrder()
                 ? null
                 : Problem.badParameter(
                                 "finish",

@@ -44,7 +44,7 @@ public interface StripeAppender extends LiveLogReader {
      * leaves this stripe without a key. A key without a mark was made by an earlier version or by another program. Such a key gets the mark if it is empty or
      * has the expected entry, and is renamed otherwise. Fails with {@link LiveLogException.Kind#WRONG_KEY} if the key is no stream.
      */
-    Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness);
+    Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry expected);
 
     /** Makes the stripe's key if it isn't there; an existing one is left as it is. */
     Future<Void> create(StripeId stripe);

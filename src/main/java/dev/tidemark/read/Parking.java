@@ -52,29 +52,29 @@ public final class Parking {
      * cancel the wait.
      */
     Runnable park(StreamName name, Cursor cursor, Runnable wake) {
-        Set<Runnable> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), place -> {
-            loop.post(() -> poll(place));
+        Set<Runnable> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), parkedAt -> {
+            loop.post(() -> poll(parkedAt));
             return new LinkedHashSet<>();
         });
         all.add(wake);
         return () -> all.remove(wake);
     }
 
-    private void poll(ParkedAt place) {
-        Set<Runnable> all = Objects.requireNonNull(waiting.get(place));
+    private void poll(ParkedAt parkedAt) {
+        Set<Runnable> all = Objects.requireNonNull(waiting.get(parkedAt));
         if (all.isEmpty()) {
-            waiting.remove(place);
+            waiting.remove(parkedAt);
             return;
         }
         Lease call = memory.lease(MemoryUse.SUBSCRIPTIONS);
         call.hold(CALL_BYTES);
-        reads.await(place.name, place.cursor, POLL_MS).otherwise(Quiet.NO).onSuccess(quiet -> {
+        reads.await(parkedAt.name, parkedAt.cursor, POLL_MS).otherwise(Quiet.NO).onSuccess(quiet -> {
             call.release();
             if (quiet.seam() == null) {
-                waiting.remove(place);
+                waiting.remove(parkedAt);
                 List.copyOf(all).forEach(Runnable::run);
             } else {
-                poll(place);
+                poll(parkedAt);
             }
         });
     }

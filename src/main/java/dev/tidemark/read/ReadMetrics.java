@@ -28,31 +28,31 @@ public final class ReadMetrics {
     private record OfOrigin(LongAdder events, DurationHistogram firstEvents) {}
 
     public ReadMetrics() {
-        for (Origin place : Origin.values()) {
-            byOrigin.put(place, new OfOrigin(new LongAdder(), new DurationHistogram()));
+        for (Origin origin : Origin.values()) {
+            byOrigin.put(origin, new OfOrigin(new LongAdder(), new DurationHistogram()));
         }
     }
 
-    private OfOrigin of(Origin place) {
-        return Objects.requireNonNull(byOrigin.get(place));
+    private OfOrigin of(Origin origin) {
+        return Objects.requireNonNull(byOrigin.get(origin));
     }
 
-    public void countRead(Origin place, int count) {
-        of(place).events.add(count);
+    public void countRead(Origin origin, int count) {
+        of(origin).events.add(count);
     }
 
     /** Records the time from a request to its first events, which came from {@code place}. */
-    public void first(Origin place, long ns) {
-        of(place).firstEvents.add(ns);
+    public void first(Origin origin, long ns) {
+        of(origin).firstEvents.add(ns);
     }
 
     /** Number of events that were read from {@code place}. */
-    public long events(Origin place) {
-        return of(place).events.sum();
+    public long events(Origin origin) {
+        return of(origin).events.sum();
     }
 
     /** Times from a request to its first events, for requests whose first events came from {@code place}. */
-    public DurationHistogram firstEvents(Origin place) {
-        return of(place).firstEvents;
+    public DurationHistogram firstEvents(Origin origin) {
+        return of(origin).firstEvents;
     }
 }

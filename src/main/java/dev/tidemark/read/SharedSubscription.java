@@ -42,7 +42,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private final StreamName name;
     private final Subscriber subscriber;
     private final BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe;
-    private final ConnectionScheduler turns;
+    private final ConnectionScheduler scheduler;
     private final Parking parking;
 
     private State state = State.QUEUED;
@@ -65,13 +65,13 @@ public final class SharedSubscription implements Subscription, Subscriber {
             SubscribeRequest request,
             Subscriber subscriber,
             BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe,
-            ConnectionScheduler turns,
+            ConnectionScheduler scheduler,
             Parking parking) {
         this.name = name;
         this.request = request;
         this.subscriber = subscriber;
         this.subscribe = subscribe;
-        this.turns = turns;
+        this.scheduler = scheduler;
         this.parking = parking;
         parking.loop.post(this::drained);
     }
@@ -88,10 +88,10 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     // ---- starts
 
-    private void start(ReadPermit turn) {
+    private void start(ReadPermit permit) {
         enter(State.STARTING);
         leave = () -> {
-            var unused = turn.end();
+            var unused = permit.end();
         };
         String after = Objects.requireNonNullElse(request.after(), SubscriptionStart.LATEST);
         Cursor cursor = Cursor.parseOrNull(after);
@@ -144,14 +144,14 @@ public final class SharedSubscription implements Subscription, Subscriber {
      * Checks periodically if the cursor has moved, and parks once it has stood still for the idle time. The cursor is
      * checked instead of the deliveries, because events that a filter leaves out also move it.
      */
-    private void watch(Cursor seen, int look) {
+    private void watch(Cursor seen, int check) {
         leave = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
             if (state != State.RUNNING) {
                 return;
             }
             boolean isStill = isStillAt(seen);
-            watch(cursor(), isStill ? look % CHECKS + 1 : 1);
-            if (isStill && look == CHECKS) {
+            watch(cursor(), isStill ? check % CHECKS + 1 : 1);
+            if (isStill && check == CHECKS) {
                 parking.reads.await(name, seen, 0).onSuccess(quiet -> {
                     if (quiet.seam() != null && isStillAt(seen)) {
                         park(seen, quiet.seam());
@@ -182,7 +182,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public void events(List<Slice> events) {
-        turns.wrote();
+        scheduler.wrote();
         subscriber.events(events);
     }
 
@@ -219,12 +219,12 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public boolean writable() {
-        return turns.mayWrite(this) && subscriber.writable();
+        return scheduler.mayWrite(this) && subscriber.writable();
     }
 
     @Override
     public @Nullable ReadPermit requestRead() {
-        return turns.toRead(this, cursor().equals(parkedAt));
+        return scheduler.toRead(this, cursor().equals(parkedAt));
     }
 
     // ---- calls from the subscriber
@@ -232,7 +232,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     @Override
     public void drained() {
         if (state == State.QUEUED) {
-            Optional.ofNullable(turns.toStart(this, greeted != null)).ifPresent(this::start);
+            Optional.ofNullable(scheduler.toStart(this, greeted != null)).ifPresent(this::start);
         } else if (state == State.RUNNING && running != null) {
             running.drained();
         }
@@ -267,7 +267,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public void close() {
-        turns.leave(this);
+        scheduler.leave(this);
         enter(State.CLOSED);
     }
 }

@@ -64,7 +64,7 @@ public final class StreamReads implements Reads, Audits.Port {
 
     public final ReadMetrics metrics = new ReadMetrics();
     private final Ports ports;
-    private final ReadLimits pace;
+    private final ReadLimits limits;
     private final ClientMemory memory;
     private final SeamRead seams;
     private final LiveTail liveTail;
@@ -109,17 +109,17 @@ public final class StreamReads implements Reads, Audits.Port {
         this(ports, ReadLimits.DEFAULT);
     }
 
-    public StreamReads(Ports ports, ReadLimits pace) {
-        this(ports, pace, ClientMemory.unlimited());
+    public StreamReads(Ports ports, ReadLimits limits) {
+        this(ports, limits, ClientMemory.unlimited());
     }
 
-    public StreamReads(Ports ports, ReadLimits pace, ClientMemory memory) {
+    public StreamReads(Ports ports, ReadLimits limits, ClientMemory memory) {
         this.memory = memory;
         this.ports = ports;
-        this.pace = pace;
+        this.limits = limits;
         seams = new SeamRead(ports.folds(), ports.clock());
         liveTail = new LiveTail(ports.folds(), ports.loops());
-        feeds = new StreamFeeds(ports.clock(), pace);
+        feeds = new StreamFeeds(ports.clock(), limits);
     }
 
     @Override
@@ -162,13 +162,13 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private Future<TailAnswer> ordinaryTail(StreamSource source, int n, View view, long bytesMax) {
-        return tail(source, n, view, bytesMax).map(answer -> upToDate(source.stream(), answer));
+        return tail(source, n, view, bytesMax).map(response -> upToDate(source.stream(), response));
     }
 
     /** Marks the tail as incomplete if there may be newer events than memory has. */
-    private TailAnswer upToDate(LiveStream stream, TailAnswer answer) {
+    private TailAnswer upToDate(LiveStream stream, TailAnswer response) {
         long behind = stream.id().generation().isAdopted() ? ports.behind().applyAsLong(stream) : 0;
-        return behind == 0 && isUpToDate(stream) ? answer : answer.incomplete(Math.max(0, behind));
+        return behind == 0 && isUpToDate(stream) ? response : response.incomplete(Math.max(0, behind));
     }
 
     /**
@@ -183,15 +183,15 @@ public final class StreamReads implements Reads, Audits.Port {
         if (source.stream().stripes() == 1 || !source.snapshot().isOpen()) {
             Future<TailAnswer> read = TailRead.read(source, n, view, bytesMax);
             // A read that is already complete came from memory. Only a tail from storage is worth caching.
-            return read.isComplete() ? read : read.onSuccess(answer -> cacheTail(source.stream(), answer));
+            return read.isComplete() ? read : read.onSuccess(response -> cacheTail(source.stream(), response));
         }
         EventLoop loop = ports.loops().loop();
         return new MergedTail(source, ports.tails(), loop, ports.tailTimeoutMs(), n, view).read(bytesMax);
     }
 
-    private void cacheTail(LiveStream stream, TailAnswer answer) {
-        if (stream.stripes() == 1 && answer.complete() && !answer.events().isEmpty()) {
-            ports.tails().cacheTail(stream, answer.events());
+    private void cacheTail(LiveStream stream, TailAnswer response) {
+        if (stream.stripes() == 1 && response.complete() && !response.events().isEmpty()) {
+            ports.tails().cacheTail(stream, response.events());
         }
     }
 
@@ -204,17 +204,17 @@ public final class StreamReads implements Reads, Audits.Port {
      * Starts a range read. An adopted stream first gets a moment to catch up with its Redis key, as it must after its
      * adoption. The read is incomplete if that time isn't enough.
      */
-    private Future<Scan> scan(StreamName name, ReadRequest request, int looksLeft) {
+    private Future<Scan> scan(StreamName name, ReadRequest request, int checksLeft) {
         return useAndRead(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
             boolean catchesUp = behind > 0 || behind < -1;
-            if (catchesUp && looksLeft > 0) {
+            if (catchesUp && checksLeft > 0) {
                 Promise<Scan> later = Promise.promise();
                 ports.loops()
                         .loop()
                         .schedule(
                                 CATCH_UP_POLL_MS,
-                                () -> scan(name, request, looksLeft - 1).onComplete(later));
+                                () -> scan(name, request, checksLeft - 1).onComplete(later));
                 return later.future();
             }
             String filter = request.filter();
@@ -424,7 +424,8 @@ public final class StreamReads implements Reads, Audits.Port {
             // Such a subscriber counts as slow once its next event has left memory, so keep as many events as allowed.
             source.stream().recordReadDepth(Integer.MAX_VALUE);
         }
-        StreamSubscription subscription = new StreamSubscription(source, request, subscriber, seams, pace, feeds, loop);
+        StreamSubscription subscription =
+                new StreamSubscription(source, request, subscriber, seams, limits, feeds, loop);
         loop.post(subscription::start);
         return subscription;
     }
@@ -433,12 +434,12 @@ public final class StreamReads implements Reads, Audits.Port {
     public Future<FoundStart> start(StreamName name, SubscribeRequest request) {
         return useAndRead(
                 name,
-                source -> SubscriptionStart.find(source, request, pace)
+                source -> SubscriptionStart.find(source, request, limits)
                         .map(start -> new FoundStart(
                                 source.stream(),
                                 start.fromEarliest()
                                         ? source.cursor(source.prunedThrough())
-                                        : start.place().cursor(source.generation()),
+                                        : start.readerPosition().cursor(source.generation()),
                                 start.fromEarliest(),
                                 start.gap(),
                                 start.first(),

@@ -23,7 +23,7 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
     final EventLoop loop;
     final FanOut<RelayedSubscription> rounds;
 
-    private final ReadLimits pace;
+    private final ReadLimits limits;
     /** The batches of this round, by the number of their first parcel. */
     private final Map<Long, Ring.Batch> batches = new HashMap<>();
 
@@ -32,11 +32,11 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
     /** The number below which all subscribers here were offered all parcels. Any thread reads. */
     private volatile long offered;
 
-    Branch(Relay relay, EventLoop loop, Clock clock, ReadLimits pace) {
+    Branch(Relay relay, EventLoop loop, Clock clock, ReadLimits limits) {
         this.relay = relay;
         this.loop = loop;
-        this.pace = pace;
-        rounds = new FanOut<>(this, loop, clock, pace.fanOutPerTurn());
+        this.limits = limits;
+        rounds = new FanOut<>(this, loop, clock, limits.fanOutPerTurn());
     }
 
     /** Asks for a round. Any thread. */
@@ -57,7 +57,7 @@ final class Branch implements FanOut.Work<RelayedSubscription> {
     Ring.@Nullable Batch batch(Relay.RelayState news, long number) {
         Ring.Batch batch = batches.get(number);
         if (batch == null) {
-            batch = news.ring().batch(number, news.head().end(), pace);
+            batch = news.ring().batch(number, news.head().end(), limits);
             if (batch != null && ofRound != null && batches.size() < BATCHES_MAX) {
                 batches.put(number, batch);
             }

@@ -13,14 +13,14 @@ import java.util.stream.Stream;
  * so an unreachable shard holds up no other. Any thread.
  */
 final class CallLimiter {
-    private final List<Gate> gates;
+    private final List<Gate> limiter;
 
     CallLimiter(int shards, int callsMax) {
-        gates = Stream.generate(() -> new Gate(callsMax)).limit(shards).toList();
+        limiter = Stream.generate(() -> new Gate(callsMax)).limit(shards).toList();
     }
 
     Gate of(StreamName name) {
-        return gates.get(Shards.home(name, gates.size()));
+        return limiter.get(Shards.home(name, limiter.size()));
     }
 
     static final class Gate {

@@ -88,12 +88,12 @@ final class CatchUpRead {
     @SuppressWarnings("ReferenceEquality") // each page of the relay makes new news
     void request(Cursor at, Subscriber subscriber) {
         if (!isBusy() && !isBackingOff && !(atEnd && seen == branch.relay.news())) {
-            Subscriber.ReadPermit turn = subscriber.requestRead();
-            if (turn == null) {
+            Subscriber.ReadPermit permit = subscriber.requestRead();
+            if (permit == null) {
                 return;
             }
             reading = true;
-            long bytes = relays.memory.pageBytes(relays.pace.batchBytes(), feed.members());
+            long bytes = relays.memory.pageBytes(relays.limits.batchBytes(), feed.members());
             relays.memory
                     .with(new ClientMemory.Demand(MemoryUse.READS, bytes, readAhead.bytes(), true), room -> {
                         Promise<ReadPage> next = Promise.promise();
@@ -101,7 +101,7 @@ final class CatchUpRead {
                         return next.future();
                     })
                     .onComplete(next -> {
-                        isLate = !turn.end();
+                        isLate = !permit.end();
                         ended(next, at);
                     });
         }
@@ -111,7 +111,7 @@ final class CatchUpRead {
         seen = branch.relay.news();
         return closed
                 ? Future.failedFuture("the subscriber has gone")
-                : Relays.attempt(() -> feed.next(relays.pace.batchEvents(), relays.pace.batchBytes(), 0));
+                : Relays.attempt(() -> feed.next(relays.limits.batchEvents(), relays.limits.batchBytes(), 0));
     }
 
     private void ended(AsyncResult<ReadPage> next, Cursor at) {
@@ -158,7 +158,7 @@ final class CatchUpRead {
             isBackingOff = false;
             wake.run();
         });
-        retryMs = Math.min(2 * retryMs, relays.pace.retryMs());
+        retryMs = Math.min(2 * retryMs, relays.limits.retryMs());
     }
 
     /** Ends the reads. A read in progress finishes first, because it holds a slot of the gate. */

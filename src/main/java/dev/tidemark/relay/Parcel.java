@@ -27,13 +27,18 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
     /** Either events or a gap, and the cursor after them. */
     record Piece(List<Slice> events, @Nullable Gap gap, Cursor after) {}
 
-    static Parcel of(CursorRules places, Cursor before, ReadPage page, Position earliest) {
-        return of(places, before, page.events(), page.gaps(), page.cursor(), earliest);
+    static Parcel of(CursorRules cursorRules, Cursor before, ReadPage page, Position earliest) {
+        return of(cursorRules, before, page.events(), page.gaps(), page.cursor(), earliest);
     }
 
     /** Puts each gap before the first event above its beginning. */
     private static Parcel of(
-            CursorRules places, Cursor before, List<Slice> events, List<Gap> gaps, Cursor after, Position earliest) {
+            CursorRules cursorRules,
+            Cursor before,
+            List<Slice> events,
+            List<Gap> gaps,
+            Cursor after,
+            Position earliest) {
         List<Piece> pieces = new ArrayList<>();
         List<Gap> rising = gaps.stream().sorted(Comparator.comparing(Gap::from)).toList();
         List<Slice> rest = events;
@@ -44,14 +49,14 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
             rest = split(rest, gap.from(), first);
             if (!first.isEmpty()) {
                 Slice last = first.get(first.size() - 1);
-                at = places.union(at, last.chunk().cursor(last.to() - 1));
+                at = cursorRules.union(at, last.chunk().cursor(last.to() - 1));
                 pieces.add(new Piece(first, null, at));
             }
             boolean lastGap = g == rising.size() - 1;
             if (lastGap && rest.isEmpty()) {
                 at = after;
             } else if ((lastGap || !rising.get(g + 1).from().isBefore(gap.to())) && allAbove(rest, gap.to())) {
-                at = places.past(at, gap, after);
+                at = cursorRules.past(at, gap, after);
             }
             pieces.add(new Piece(List.of(), gap, at));
         }
@@ -111,40 +116,40 @@ record Parcel(Cursor before, List<Piece> pieces, Cursor after, Position earliest
      * The parcel for a subscriber that is already past {@link #before}. Leaves out the events that the subscriber has.
      * The other events get cursors that also cover {@code at}, so that a resume from them repeats nothing.
      */
-    Parcel forReaderAt(CursorRules places, Cursor at) {
+    Parcel forReaderAt(CursorRules cursorRules, Cursor at) {
         ChunkBuilder kept = ChunkBuilder.inGivenOrder(at.generation(), 16, 4 << 10);
         List<Gap> gaps = new ArrayList<>();
         for (Piece piece : pieces) {
             if (piece.gap != null) {
                 unreportedPart(
                                 piece.gap,
-                                places.gapsReportedThrough(before, piece.gap),
-                                places.gapsReportedThrough(at, piece.gap))
+                                cursorRules.gapsReportedThrough(before, piece.gap),
+                                cursorRules.gapsReportedThrough(at, piece.gap))
                         .ifPresent(gaps::add);
             }
             for (Slice slice : piece.events) {
                 Chunk chunk = slice.chunk();
                 for (int i = slice.from(); i < slice.to(); i++) {
-                    if (!places.has(at, chunk, i)) {
-                        Cursor raised = places.union(chunk.cursor(i), at);
+                    if (!cursorRules.has(at, chunk, i)) {
+                        Cursor raised = cursorRules.union(chunk.cursor(i), at);
                         kept.addForReader(chunk, i, raised.bytes(), chunk.provisional(i));
                     }
                 }
             }
         }
         List<Slice> events = kept.isEmpty() ? List.of() : List.of(kept.view().slice());
-        return of(places, at, events, gaps, places.union(after, at), earliest);
+        return of(cursorRules, at, events, gaps, cursorRules.union(after, at), earliest);
     }
 
     /**
      * The part of a gap that a subscriber hasn't got yet. A gap that begins below its page is a loss somewhere among
      * events; such a gap is reported whole, at its end.
      */
-    private static Optional<Gap> unreportedPart(Gap gap, Position pageFrom, Position told) {
-        if (CursorRules.hasPassed(gap, told)) {
+    private static Optional<Gap> unreportedPart(Gap gap, Position pageFrom, Position reported) {
+        if (CursorRules.hasPassed(gap, reported)) {
             return Optional.empty();
         }
-        boolean begun = gap.from().isBefore(told) && !gap.from().isBefore(pageFrom);
-        return begun ? gap.within(told, Position.MAX) : Optional.of(gap);
+        boolean begun = gap.from().isBefore(reported) && !gap.from().isBefore(pageFrom);
+        return begun ? gap.within(reported, Position.MAX) : Optional.of(gap);
     }
 }

@@ -41,7 +41,7 @@ final class Relay {
     record RelayState(Ring ring, Ring.Head head, Seam seam, long call, boolean bounded) {}
 
     final Key key;
-    final CursorRules places;
+    final CursorRules cursorRules;
     /** Changed under the lock of {@link Relays}. */
     final List<Branch> branches = new CopyOnWriteArrayList<>();
 
@@ -65,7 +65,7 @@ final class Relay {
         this.relays = relays;
         this.key = key;
         this.loop = loop;
-        places = new CursorRules(parts);
+        cursorRules = new CursorRules(parts);
     }
 
     /** Null until the relay has found the stream's end. */
@@ -111,7 +111,7 @@ final class Relay {
     void beginAt(ShardReads.Start start) {
         if (!ended) {
             Feed opened = relays.upstream.open(start, start.cursor(), key.view);
-            Ring ring = new Ring(places, start.cursor(), relays.bytes);
+            Ring ring = new Ring(cursorRules, start.cursor(), relays.bytes);
             feed = opened;
             news = new RelayState(ring, ring.head(), start.seam(), 0, true);
             reachable = true;
@@ -126,7 +126,7 @@ final class Relay {
         if (ended || open == null || last == null) {
             return;
         }
-        long bytesMax = Math.min(relays.pace.batchBytes(), Math.max(PAGE_BYTES_MIN, relays.ringBytesMax()));
+        long bytesMax = Math.min(relays.limits.batchBytes(), Math.max(PAGE_BYTES_MIN, relays.ringBytesMax()));
         stalled.set(true);
         if (last.ring.holdsFrom(offered(), bytesMax) || !stalled.compareAndSet(true, false)) {
             return;
@@ -134,7 +134,7 @@ final class Relay {
         long call = last.call + 1;
         calls = call;
         // The first call doesn't wait, so that the state of the live log is known soon.
-        Relays.attempt(() -> open.next(relays.pace.batchEvents(), bytesMax, call == 1 ? 0 : POLL_MS))
+        Relays.attempt(() -> open.next(relays.limits.batchEvents(), bytesMax, call == 1 ? 0 : POLL_MS))
                 .map(page -> {
                     take(page, open, last.ring, call);
                     return page;
@@ -167,7 +167,7 @@ final class Relay {
         if (callable && why.kind().retryable()) {
             reachable = false;
             loop.schedule(retryMs, again);
-            retryMs = Math.min(2 * retryMs, relays.pace.retryMs());
+            retryMs = Math.min(2 * retryMs, relays.limits.retryMs());
         } else {
             problem = callable ? why : Relays.movedAway();
             relays.forget(this);

@@ -63,7 +63,7 @@ final class RelayedSubscription implements Subscription {
      */
     private boolean inStep;
 
-    private @Nullable CatchUpRead own;
+    private @Nullable CatchUpRead catchUp;
     /** True while the subscriber is to begin at the earliest event, and hasn't begun. */
     private boolean fromEarliest;
 
@@ -166,7 +166,7 @@ final class RelayedSubscription implements Subscription {
 
     private void step(Begun of) {
         Relay relay = of.branch.relay;
-        Problem problem = relay.problem() == null && own != null ? own.problem() : relay.problem();
+        Problem problem = relay.problem() == null && catchUp != null ? catchUp.problem() : relay.problem();
         if (problem != null) {
             end(problem);
             return;
@@ -177,7 +177,10 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         Relay.RelayState news = of.branch.news();
-        if (mark == null && news != null && (own == null || !own.isBusy()) && hasPassedErased(of.start.seam())) {
+        if (mark == null
+                && news != null
+                && (catchUp == null || !catchUp.isBusy())
+                && hasPassedErased(of.start.seam())) {
             mark = news.ring().markOf(at);
             inStep = false;
         }
@@ -206,11 +209,11 @@ final class RelayedSubscription implements Subscription {
     }
 
     private void readAlone(Begun of) {
-        if (own == null) {
+        if (catchUp == null) {
             Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view());
-            own = new CatchUpRead(relays, of.branch, feed, this::run);
+            catchUp = new CatchUpRead(relays, of.branch, feed, this::run);
         }
-        CatchUpRead read = own;
+        CatchUpRead read = catchUp;
         ReadPage page = read.take();
         if (page == null) {
             if (subscriber.writable()) {
@@ -224,7 +227,7 @@ final class RelayedSubscription implements Subscription {
             return;
         }
         fromEarliest &= page.cursor().equals(at);
-        deliver(Parcel.of(of.branch.relay.places, at, page, read.earliest()));
+        deliver(Parcel.of(of.branch.relay.cursorRules, at, page, read.earliest()));
         if (page.bounded()) {
             caughtUp();
         }
@@ -232,9 +235,9 @@ final class RelayedSubscription implements Subscription {
     }
 
     private void endOwnRead() {
-        if (own != null) {
-            own.close();
-            own = null;
+        if (catchUp != null) {
+            catchUp.close();
+            catchUp = null;
         }
     }
 
@@ -242,13 +245,13 @@ final class RelayedSubscription implements Subscription {
         long end = news.head().end();
         if (state == State.FOLLOWING && from.number() < end) {
             boolean tooFar =
-                    news.head().events() - from.events() > relays.pace.lagEventsMax() && !subscriber.writable();
+                    news.head().events() - from.events() > relays.limits.lagEventsMax() && !subscriber.writable();
             if (skipping || tooFar || from.number() < news.ring().first()) {
                 fallBehind(of, news);
                 return;
             }
         }
-        CursorRules places = of.branch.relay.places;
+        CursorRules cursorRules = of.branch.relay.cursorRules;
         long next = from.number();
         while (next < end && acceptsEvents()) {
             Ring.Batch batch = of.branch.batch(news, next);
@@ -259,8 +262,8 @@ final class RelayedSubscription implements Subscription {
             }
             mark = batch.next();
             next = batch.next().number();
-            inStep = inStep || places.covers(batch.parcel().before(), at);
-            deliver(inStep ? batch.parcel() : batch.parcel().forReaderAt(places, at));
+            inStep = inStep || cursorRules.covers(batch.parcel().before(), at);
+            deliver(inStep ? batch.parcel() : batch.parcel().forReaderAt(cursorRules, at));
         }
         if (state == State.CATCHING_UP && next >= end && hasAllSinceStart(of, news) && acceptsEvents()) {
             caughtUp();
@@ -327,17 +330,17 @@ final class RelayedSubscription implements Subscription {
             case SKIP -> {
                 skipping = !subscriber.writable();
                 if (!skipping) {
-                    skipTo(of.branch.relay.places, news);
+                    skipTo(of.branch.relay.cursorRules, news);
                 }
             }
             case CLOSE -> end(ReadProblems.tooSlow());
         }
     }
 
-    private void skipTo(CursorRules places, Relay.RelayState news) {
+    private void skipTo(CursorRules cursorRules, Relay.RelayState news) {
         Ring.Head head = news.head();
         Position from = at.position();
-        at = places.union(head.cursor(), at);
+        at = cursorRules.union(head.cursor(), at);
         mark = new Ring.Mark(head.end(), head.events());
         if (head.highest().isAfter(from)) {
             deliver(

@@ -42,18 +42,18 @@ public final class Relays {
      * @param shards number of the cluster's shards
      * @param callsMax most starts under way at a shard, and most reads of subscribers that their ring can't serve
      */
-    public record Options(long bytesMax, long ringBytesMax, int shards, int callsMax, ReadLimits pace) {
+    public record Options(long bytesMax, long ringBytesMax, int shards, int callsMax, ReadLimits limits) {
         /** Divisor of {@code memory.max}: the rings may take one such part. */
         private static final int MEMORY_PART = 8;
 
-        public static Options of(long memoryMax, int shards, ReadLimits pace) {
-            return new Options(memoryMax / MEMORY_PART, 4 << 20, shards, 8, pace);
+        public static Options of(long memoryMax, int shards, ReadLimits limits) {
+            return new Options(memoryMax / MEMORY_PART, 4 << 20, shards, 8, limits);
         }
     }
 
     final Upstream upstream;
     final Owners owners;
-    final ReadLimits pace;
+    final ReadLimits limits;
     final CallLimiter reads;
     final ClientMemory memory;
     final AtomicLong bytes;
@@ -83,7 +83,7 @@ public final class Relays {
         this.bytes = bytes;
         this.loops = loops;
         this.clock = clock;
-        pace = options.pace;
+        limits = options.limits;
         reads = new CallLimiter(options.shards, options.callsMax);
         starts = new Starts(upstream, new CallLimiter(options.shards, options.callsMax));
     }
@@ -116,7 +116,7 @@ public final class Relays {
                 .findAny()
                 .orElse(null);
         if (branch == null) {
-            branch = new Branch(relay, loop, clock, pace);
+            branch = new Branch(relay, loop, clock, limits);
             relay.branches.add(branch);
             // Until its first round, the branch counts as one that has offered nothing.
             branch.request();

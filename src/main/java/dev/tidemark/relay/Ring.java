@@ -38,7 +38,7 @@ final class Ring {
 
     private record Slot(Parcel parcel, long eventsBefore, int events, long jsonBytes, long heapBytes) {}
 
-    private final CursorRules places;
+    private final CursorRules cursorRules;
     /** The bytes of all rings of the node. */
     private final AtomicLong allBytes;
 
@@ -51,8 +51,8 @@ final class Ring {
     /** The slab of the newest event. Parcels that follow each other often lie in one slab of a keeper, which counts once. */
     private byte @Nullable [] lastSlab;
 
-    Ring(CursorRules places, Cursor start, AtomicLong allBytes) {
-        this.places = places;
+    Ring(CursorRules cursorRules, Cursor start, AtomicLong allBytes) {
+        this.cursorRules = cursorRules;
         this.allBytes = allBytes;
         head = new Head(0, 0, start, start.position());
     }
@@ -78,7 +78,7 @@ final class Ring {
                 highest = Position.max(highest, slice.chunk().position(i));
             }
         }
-        Parcel parcel = Parcel.of(places, last.cursor, page, earliest);
+        Parcel parcel = Parcel.of(cursorRules, last.cursor, page, earliest);
         int events = Slice.count(page.events());
         long heapBytes = PARCEL_BYTES + Math.max(chunkBytes, jsonBytes);
         slots.put(last.end, new Slot(parcel, last.events, events, jsonBytes, heapBytes));
@@ -120,16 +120,16 @@ final class Ring {
      * left the ring.
      */
     synchronized @Nullable Mark markOf(Cursor at) {
-        if (places.covers(at, head.cursor)) {
+        if (cursorRules.covers(at, head.cursor)) {
             return new Mark(head.end, head.events);
         }
-        if (first == head.end || !places.covers(at, slot(first).parcel.before())) {
+        if (first == head.end || !cursorRules.covers(at, slot(first).parcel.before())) {
             return null;
         }
         long covered = first;
         for (long above = head.end; above - covered > 1; ) {
             long middle = (covered + above) >>> 1;
-            if (places.covers(at, slot(middle).parcel.before())) {
+            if (cursorRules.covers(at, slot(middle).parcel.before())) {
                 covered = middle;
             } else {
                 above = middle;
@@ -142,7 +142,7 @@ final class Ring {
      * The parcel with a number, joined with those that follow below {@code end} and fit into a batch; null if that
      * parcel has left the ring.
      */
-    synchronized @Nullable Batch batch(long number, long end, ReadLimits pace) {
+    synchronized @Nullable Batch batch(long number, long end, ReadLimits limits) {
         if (number < first) {
             return null;
         }
@@ -153,7 +153,9 @@ final class Ring {
         for (long at = number + 1; at < end && !oldest.parcel.hasGaps(); at++) {
             Slot next = slot(at);
             jsonBytes += next.jsonBytes;
-            if (events + next.events > pace.batchEvents() || jsonBytes > pace.batchBytes() || next.parcel.hasGaps()) {
+            if (events + next.events > limits.batchEvents()
+                    || jsonBytes > limits.batchBytes()
+                    || next.parcel.hasGaps()) {
                 break;
             }
             events += next.events;

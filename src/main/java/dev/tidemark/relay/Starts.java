@@ -16,13 +16,13 @@ final class Starts {
     private record Key(EventLoop loop, StreamName name, SubscribeRequest request) {}
 
     private final Upstream upstream;
-    private final CallLimiter gates;
+    private final CallLimiter limiter;
     /** An entry is changed only on its own loop. */
     private final Map<Key, List<RelayedSubscription>> waiting = new ConcurrentHashMap<>();
 
-    Starts(Upstream upstream, CallLimiter gates) {
+    Starts(Upstream upstream, CallLimiter limiter) {
         this.upstream = upstream;
-        this.gates = gates;
+        this.limiter = limiter;
     }
 
     void find(EventLoop loop, StreamName name, SubscribeRequest request, RelayedSubscription subscription) {
@@ -30,7 +30,7 @@ final class Starts {
         List<RelayedSubscription> alike = waiting.computeIfAbsent(key, first -> new ArrayList<>());
         alike.add(subscription);
         if (alike.size() == 1) {
-            gates.of(name).enter(loop, () -> call(key, alike));
+            limiter.of(name).enter(loop, () -> call(key, alike));
         }
     }
 
@@ -38,11 +38,11 @@ final class Starts {
         waiting.remove(key);
         alike.removeIf(RelayedSubscription::isClosed);
         if (alike.isEmpty()) {
-            gates.of(key.name).leave();
+            limiter.of(key.name).leave();
             return;
         }
         Relays.attempt(() -> upstream.start(key.name, key.request)).onComplete(found -> {
-            gates.of(key.name).leave();
+            limiter.of(key.name).leave();
             alike.forEach(subscription -> key.loop.post(() -> subscription.started(found)));
         });
     }

@@ -173,7 +173,7 @@ public final class LinkedShards implements Shards {
         try {
             return link(url)
                     .call(Frames.call(shard, call.operation(), call.arguments()))
-                    .compose(answer -> read(answer, call.operation()), failure -> unanswered(call, failure));
+                    .compose(response -> read(response, call.operation()), failure -> unanswered(call, failure));
         } catch (RuntimeException unsendable) {
             return Future.failedFuture(ServedShard.problem(unsendable));
         }
@@ -186,12 +186,12 @@ public final class LinkedShards implements Shards {
                         : failure);
     }
 
-    private Future<Object> read(byte[] answer, Operation operation) {
-        if (Frames.isNotHere(answer)) {
+    private Future<Object> read(byte[] response, Operation operation) {
+        if (Frames.isNotHere(response)) {
             locations.outdated();
             return Future.failedFuture(ServedShard.NOT_HERE);
         }
-        WireIn in = new WireIn(answer);
+        WireIn in = new WireIn(response);
         try {
             return Future.succeededFuture(Frames.readResult(in, operation));
         } catch (RuntimeException | OutOfMemoryError failure) {

@@ -127,9 +127,9 @@ public final class RemoteNames implements StreamNames {
     }
 
     private <T> Future<List<T>> fromEach(Function<ShardReads, Future<T>> call) {
-        List<Future<T>> answers = IntStream.range(0, shards.count())
+        List<Future<T>> responses = IntStream.range(0, shards.count())
                 .mapToObj(shard -> call.apply(shards.at(shard, ShardReads.class)))
                 .toList();
-        return Future.all(answers).map(all -> all.list());
+        return Future.all(responses).map(all -> all.list());
     }
 }

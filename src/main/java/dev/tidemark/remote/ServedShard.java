@@ -110,7 +110,7 @@ public final class ServedShard {
                     : result.tryFail(left && storedNothing(done.cause()) ? NOT_HERE : done.cause());
         });
         leaving.future()
-                .onFailure(away -> patience.get()
+                .onFailure(unreachable -> patience.get()
                         .onComplete(over -> result.tryFail(Problem.unavailable(
                                 Problem.Stored.UNKNOWN, "the shard has moved before it answered"))));
         return result.future();

@@ -69,7 +69,7 @@ public final class RespEdge extends VerticleBase {
             ClientLimits limits,
             ScanCursors cursors,
             AtomicInteger blocked,
-            PortWarnings notices,
+            PortWarnings warnings,
             EventLoop.Current loops,
             Clock clock) {
         public static Parts of(
@@ -81,7 +81,7 @@ public final class RespEdge extends VerticleBase {
                 AccessControl access,
                 Connections connections,
                 ClientLimits limits,
-                PortWarnings notices,
+                PortWarnings warnings,
                 Clock clock) {
             ScanCursors cursors = new ScanCursors(keyspace.cursorBase());
             return new Parts(
@@ -94,7 +94,7 @@ public final class RespEdge extends VerticleBase {
                     limits,
                     cursors,
                     new AtomicInteger(),
-                    notices,
+                    warnings,
                     new VertxLoops(vertx),
                     clock);
         }
@@ -113,7 +113,7 @@ public final class RespEdge extends VerticleBase {
                 parts.keyspace,
                 parts.writing,
                 options.commands(),
-                parts.notices,
+                parts.warnings,
                 new TailWatch(parts.keyspace, loop),
                 parts.cursors,
                 parts.blocked,

@@ -81,11 +81,11 @@ public final class IdleRound {
 
     /** Reports a stream that was found, created or woken. Any thread. */
     public void changed(KeeperStream stream) {
-        if (stream.idling().mayBecomeIdle()) {
+        if (stream.idleState().mayBecomeIdle()) {
             loop.post(() -> {
                 if (known.add(stream)) {
                     // The use that has woken it doesn't count.
-                    boolean ignored = stream.idling().takeUse();
+                    boolean ignored = stream.idleState().takeUse();
                     unused.add(new Unused(stream, clock.monotonicNs()));
                 }
             });
@@ -131,7 +131,7 @@ public final class IdleRound {
     }
 
     private void check(KeeperStream stream) {
-        if (!stream.idling().mayBecomeIdle() || stream.idling().takeUse() || stream.hasFollowers()) {
+        if (!stream.idleState().mayBecomeIdle() || stream.idleState().takeUse() || stream.hasFollowers()) {
             again(stream);
             return;
         }
@@ -155,7 +155,7 @@ public final class IdleRound {
     }
 
     private void again(KeeperStream stream) {
-        if (stream.idling().mayBecomeIdle()) {
+        if (stream.idleState().mayBecomeIdle()) {
             unused.add(new Unused(stream, clock.monotonicNs()));
         } else {
             known.remove(stream);
@@ -166,7 +166,7 @@ public final class IdleRound {
         if (!archives.mayGoIdle(stream)) {
             return Future.succeededFuture(false);
         }
-        if (stream.idling().isUnopened()) {
+        if (stream.idleState().isUnopened()) {
             return keepers.makeIdle(stream, null, Position.ZERO);
         }
         boolean isFolded = stream.snapshot(0).isOpen() && !stream.newest().isAfter(archives.watermark(stream));

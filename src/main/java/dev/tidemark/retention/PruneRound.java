@@ -75,7 +75,7 @@ final class PruneRound {
             return;
         }
         if (++rounds % TIDY_ROUNDS == 0) {
-            lastChecks.values().removeIf(look -> look.stream.isIdle() || look.stream.isDeleted());
+            lastChecks.values().removeIf(check -> check.stream.isIdle() || check.stream.isDeleted());
         }
         Deque<LiveStream> due = new ArrayDeque<>();
         for (LiveStream stream : streams) {

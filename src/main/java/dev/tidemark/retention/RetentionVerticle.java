@@ -138,16 +138,16 @@ public final class RetentionVerticle extends VerticleBase implements FoldRequest
     }
 
     private void pollMemory() {
-        redisMemory.get().onComplete(answered -> {
-            if (answered.succeeded()) {
-                pressure.update(answered.result(), this::oldestFoldedMs);
+        redisMemory.get().onComplete(responded -> {
+            if (responded.succeeded()) {
+                pressure.update(responded.result(), this::oldestFoldedMs);
             }
             boolean isPressed = pressure.trimsEarly() || foldsAtOnce.getAsBoolean();
             if (isPressed) {
                 checkUnchanged();
             }
-            boolean calm = answered.succeeded() && answered.result().maxBytes() == 0 && !isPressed;
-            long pauseMs = answered.succeeded() && pressure.isAwaited ? TICK_MS : MEMORY_POLL_MS;
+            boolean calm = responded.succeeded() && responded.result().maxBytes() == 0 && !isPressed;
+            long pauseMs = responded.succeeded() && pressure.isAwaited ? TICK_MS : MEMORY_POLL_MS;
             AlignedTimers.next(context, calm ? MEMORY_POLL_MS_UNLIMITED : pauseMs, this::pollMemory);
         });
     }

@@ -46,8 +46,8 @@ final class FilteredScan implements Reads.Scan {
         return thinned.keptBytes();
     }
 
-    private ReadPage matches(ReadPage looked) {
-        ReadPage page = looked.keeping(sieve.keep(looked.events()), sieve.takeIncomparable());
+    private ReadPage matches(ReadPage checked) {
+        ReadPage page = checked.keeping(sieve.keep(checked.events()), sieve.takeIncomparable());
         int count = Slice.count(page.events());
         search.metrics().count(count + page.skipped().events(), Math.min(count, limit));
         search.client().skipped(page.skipped().bytes());

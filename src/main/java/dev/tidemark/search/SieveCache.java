@@ -29,11 +29,11 @@ public final class SieveCache {
         }
 
         @SuppressWarnings("ReferenceEquality") // Subscriber.events promises the same object
-        List<Slice> keep(List<Slice> events, SearchMetrics figures) {
+        List<Slice> keep(List<Slice> events, SearchMetrics metrics) {
             if (events != searched) {
                 searched = events;
                 kept = sieve.keep(events);
-                figures.count(Slice.count(events), Slice.count(kept));
+                metrics.count(Slice.count(events), Slice.count(kept));
             }
             return kept;
         }

@@ -82,7 +82,7 @@ public final class ClusterNode {
     /** The ports on which clients and other nodes reach this one, and the things that belong to those. */
     public interface Listeners {
         /** Opens links to the listeners of other nodes. Blocks. */
-        Dialer dialer(ShardLocations places);
+        Dialer dialer(ShardLocations locations);
 
         /** Adds the metrics of the process. Blocks. */
         default void measure(Scrape out) {}
@@ -305,7 +305,7 @@ public final class ClusterNode {
             if (!steps.areStopping()) {
                 vertx.executeBlocking(Executors.callable(shards::checkDisk), false)
                         .onFailure(failure -> LOG.warn("the disk can't be looked at: {}", failure.toString()))
-                        .onComplete(looked -> watchDisk());
+                        .onComplete(checked -> watchDisk());
             }
         });
     }

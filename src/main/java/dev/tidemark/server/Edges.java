@@ -72,7 +72,7 @@ final class Edges {
 
     private final ClientLimits limits;
     private final RefusalLog refusals;
-    private final PortWarnings respNotices;
+    private final PortWarnings respWarnings;
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
@@ -94,7 +94,7 @@ final class Edges {
                 new FilterLimit(configuration.get(ConfigurationKey.LIMITS_FILTERS)),
                 clock);
         refusals = new RefusalLog(clock, (ms, task) -> vertx.setTimer(ms, id -> task.run()));
-        respNotices = new PortWarnings(clock);
+        respWarnings = new PortWarnings(clock);
 
         waiting = settings.connectionMemory(clients, clock);
         this.certificates = Stream.of(
@@ -119,7 +119,7 @@ final class Edges {
 
     /** Adds the check and the metric of the port for Redis clients. */
     Health withResp(Health others) {
-        return new RespHealth(others, respNotices, clock);
+        return new RespHealth(others, respWarnings, clock);
     }
 
     /** The token with which the server calls itself. */
@@ -170,16 +170,16 @@ final class Edges {
     }
 
     /** Opens one of a node's two ports, on each of its event loops. */
-    Future<Void> deploy(Backend backend, RequestForwarder.Options front, HttpOptions options) {
-        int connectionsMax = front.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
+    Future<Void> deploy(Backend backend, RequestForwarder.Options forwarder, HttpOptions options) {
+        int connectionsMax = forwarder.forNodes() ? settings.connectionsMax() : settings.httpConnectionsMax();
         Connections connections = new Connections(connectionsMax, waiting, refusals);
-        return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, front, options, connections);
+        return deployHttp(configuration.get(ConfigurationKey.KEEPERS), backend, forwarder, options, connections);
     }
 
     private Future<Void> deployHttp(
             int count,
             Backend backend,
-            RequestForwarder.@Nullable Options front,
+            RequestForwarder.@Nullable Options forwarder,
             HttpOptions options,
             Connections connections) {
         // Each port has its own memory for bodies. Otherwise two nodes whose memory is full of bodies for each other
@@ -187,7 +187,8 @@ final class Edges {
         BodyMemory bodies = new BodyMemory(settings.bodiesBytesMax(), clock);
         List<Future<String>> deployments = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            HttpEdge edge = new HttpEdge(vertx, backend, front, options, bodies, connections, access, limits, clock);
+            HttpEdge edge =
+                    new HttpEdge(vertx, backend, forwarder, options, bodies, connections, access, limits, clock);
             edges.add(edge);
             deployments.add(vertx.deployVerticle(edge, new DeploymentOptions()));
         }
@@ -202,7 +203,7 @@ final class Edges {
                 : null;
         BodyMemory bodies = new BodyMemory(settings.respBodiesBytesMax(), clock);
         RespEdge.Parts parts = RespEdge.Parts.of(
-                vertx, backend.reads(), keyspace, writing, bodies, access, connections, limits, respNotices, clock);
+                vertx, backend.reads(), keyspace, writing, bodies, access, connections, limits, respWarnings, clock);
         for (int i = 0; i < count; i++) {
             respEdges.add(new RespEdge(parts, options));
         }
@@ -233,7 +234,7 @@ final class Edges {
             vertx.executeBlocking(Executors.callable(this::reloadFiles), false)
                     .onFailure(
                             failure -> LOG.warn("tokens and certificates can't be read again: {}", failure.toString()))
-                    .onComplete(looked -> watchFiles(stopping));
+                    .onComplete(checked -> watchFiles(stopping));
         });
     }
 

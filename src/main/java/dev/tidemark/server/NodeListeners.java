@@ -61,8 +61,8 @@ final class NodeListeners implements ClusterNode.Listeners {
     }
 
     @Override
-    public Dialer dialer(ShardLocations places) {
-        return new LinkDialer(vertx, places, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
+    public Dialer dialer(ShardLocations locations) {
+        return new LinkDialer(vertx, locations, configuration.get(ConfigurationKey.CLUSTER_SECRET), trust);
     }
 
     @Override
@@ -110,7 +110,7 @@ final class NodeListeners implements ClusterNode.Listeners {
                         : host,
                 port());
         node.takesClientsAt(own);
-        RequestForwarder.Options front = new RequestForwarder.Options(
+        RequestForwarder.Options forwarder = new RequestForwarder.Options(
                 node,
                 configuration.get(ConfigurationKey.CLUSTER_SECRET),
                 trust,
@@ -119,7 +119,7 @@ final class NodeListeners implements ClusterNode.Listeners {
                 forNodes,
                 parts.calls(),
                 parts.admin());
-        return edges.deploy(parts.backend(), front, options)
+        return edges.deploy(parts.backend(), forwarder, options)
                 .recover(failure ->
                         portTaken(options.host(), options.port(), forNodes ? "cluster.listen" : "--port", failure));
     }

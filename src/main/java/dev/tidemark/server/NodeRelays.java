@@ -14,22 +14,22 @@ final class NodeRelays {
 
     /** @param memoryMax {@code memory.max}, of which the rings take a part */
     static Relays of(
-            Upstream upstream, ShardLocations places, Machine machine, long memoryMax, EventLoop.Current loops) {
+            Upstream upstream, ShardLocations locations, Machine machine, long memoryMax, EventLoop.Current loops) {
         Relays.Owners owners = new Relays.Owners() {
             @Override
             public boolean isServed(StreamName name) {
-                return places.url(Shards.home(name, places.shards())) != null;
+                return locations.url(Shards.home(name, locations.shards())) != null;
             }
 
             @Override
             public boolean takesCalls(StreamName name) {
-                return places.takesCalls(Shards.home(name, places.shards()));
+                return locations.takesCalls(Shards.home(name, locations.shards()));
             }
         };
         return new Relays(
                 upstream,
                 owners,
-                Relays.Options.of(memoryMax, places.shards(), machine.pace()),
+                Relays.Options.of(memoryMax, locations.shards(), machine.limits()),
                 machine.memory().newShare(),
                 machine.memory().clients,
                 loops,

@@ -48,7 +48,7 @@ final class NodeService extends Service implements Network {
 
     private Future<Void> warmUp(String name) {
         return vertx.executeBlocking(Executors.callable(node.shards()::checkDisk))
-                .compose(looked -> ShardWarmUp.run(vertx, configuration, name, clock));
+                .compose(checked -> ShardWarmUp.run(vertx, configuration, name, clock));
     }
 
     /** Blocks. */

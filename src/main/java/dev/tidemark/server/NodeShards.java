@@ -32,12 +32,12 @@ record NodeShards(
     /** A shard's health checks. The node itself reports on the process, and on tokens and certificates. */
     @Override
     public Health health(HostedShard started) {
-        ShardMetrics figures = started.shard().metrics();
+        ShardMetrics metrics = started.shard().metrics();
         // A shard of an older cluster keeps the queue that it has begun.
         boolean isOlderData = beganWith.getAsInt() < StoredFormat.PIECES
-                && figures.sharedBytes().getAsLong() == 0;
+                && metrics.sharedBytes().getAsLong() == 0;
         return new HealthChecks(
-                figures, configuration, scrape -> {}, List::of, isOlderData, clock, started::isStopping);
+                metrics, configuration, scrape -> {}, List::of, isOlderData, clock, started::isStopping);
     }
 
     @Override

@@ -135,7 +135,7 @@ public final class OfflineVerify implements AutoCloseable {
      * Checks one of {@link #streams} in bounded steps, and reports the progress of each. The last report has the
      * totals.
      */
-    public void check(StreamName stream, BiConsumer<Generation, CheckProgress> told) {
+    public void check(StreamName stream, BiConsumer<Generation, CheckProgress> reported) {
         StreamRecord record = listing.streams().stream()
                 .filter(known -> known.id().name().equals(stream))
                 .findFirst()
@@ -144,7 +144,7 @@ public final class OfflineVerify implements AutoCloseable {
             CheckProgress progress;
             do {
                 progress = check.next();
-                told.accept(
+                reported.accept(
                         record.id().generation(), progress.end() ? comparedWithBase(record.id(), progress) : progress);
             } while (!progress.end());
         }

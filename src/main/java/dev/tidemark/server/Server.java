@@ -112,9 +112,9 @@ public final class Server {
      */
     private void awaitStart(long beganNs) throws ExecutionException, InterruptedException {
         Future<Void> start = service.start();
-        for (long tellMs = REPORT_MS_MIN; ; tellMs = Math.min(2 * tellMs, REPORT_MS_MAX)) {
+        for (long reportMs = REPORT_MS_MIN; ; reportMs = Math.min(2 * reportMs, REPORT_MS_MAX)) {
             try {
-                wait(start, tellMs);
+                wait(start, reportMs);
                 return;
             } catch (TimeoutException underWay) {
                 long seconds = TimeUnit.NANOSECONDS.toSeconds(Clock.system().monotonicNs() - beganNs);

@@ -46,7 +46,7 @@ final class SingleServer extends Service {
         return vertx.executeBlocking(this::newEdges)
                 .compose(edges -> LocalState.open(machine, options, data, steps)
                         .compose(state -> Shard.start(machine, options, state, steps)
-                                .compose(shard -> serve(shard, edges, state.found()))));
+                                .compose(shard -> serve(shard, edges, state.opened()))));
     }
 
     /** Blocks. */
@@ -55,8 +55,8 @@ final class SingleServer extends Service {
         return new Edges(vertx, configuration, clients, clock);
     }
 
-    private Future<Void> serve(Shard shard, Edges edges, OpenedState found) {
-        List<StreamRecord> streams = found.listing().streams();
+    private Future<Void> serve(Shard shard, Edges edges, OpenedState opened) {
+        List<StreamRecord> streams = opened.listing().streams();
         steps.undoBy(() -> shard.foldRest(configuration.get(ConfigurationKey.SHUTDOWN_TIMEOUT)));
         steps.undoBy(() -> edges.undeploy().onComplete(ended -> shard.endReads()));
         running = shard;
@@ -65,7 +65,7 @@ final class SingleServer extends Service {
                 configuration,
                 new ProcessMetrics(edges.view(), clients)::measure,
                 edges::warnings,
-                !found.young().queue().options().isNewData(),
+                !opened.young().queue().options().isNewData(),
                 clock,
                 steps::areStopping);
         return edges.deploy(shard.backend(edges.withResp(health)), shard.streams())

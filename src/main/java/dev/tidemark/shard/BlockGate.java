@@ -29,7 +29,7 @@ final class BlockGate {
     private final CountDownLatch tried = new CountDownLatch(1);
     private volatile boolean open;
     /** True once a refusal was logged. Used only on {@link #context}. */
-    private boolean told;
+    private boolean reported;
 
     /**
      * @param context the event loop on which the format is begun, because a fold's own thread may be waiting for that
@@ -69,11 +69,11 @@ final class BlockGate {
                     open = done.succeeded();
                     tried.countDown();
                     if (done.failed()) {
-                        LOG.atLevel(told ? Level.DEBUG : Level.INFO)
+                        LOG.atLevel(reported ? Level.DEBUG : Level.INFO)
                                 .log(
                                         "events aren't compressed yet: {}",
                                         done.cause().getMessage());
-                        told = true;
+                        reported = true;
                         context.owner().setTimer(RETRY_MS, timer -> asked.set(false));
                     }
                 });

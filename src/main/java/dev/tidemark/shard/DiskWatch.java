@@ -80,7 +80,7 @@ public final class DiskWatch {
 
     private final Path data;
     private final Path archive;
-    private final ArchiveFaults troubles;
+    private final ArchiveFaults faults;
     private final @Nullable AppendOnlyFile redis;
     private final LongSupplier redisBytes;
     private final BiConsumer<Long, String> room;
@@ -106,10 +106,10 @@ public final class DiskWatch {
      * Number of checks since the last attempt to shrink Redis's files. {@link #shrunkBytes} is Redis's memory at that
      * attempt.
      */
-    private int shrunkLooks = SHRINK_LOOKS;
+    private int shrunkChecks = SHRINK_LOOKS;
 
     private long shrunkBytes;
-    private int calmLooks = CALM_LOOKS;
+    private int calmChecks = CALM_LOOKS;
 
     /** State of the disks. */
     public record State(Status status, String detail) {
@@ -163,14 +163,14 @@ public final class DiskWatch {
     public DiskWatch(
             Path data,
             Path archive,
-            ArchiveFaults troubles,
+            ArchiveFaults faults,
             @Nullable AppendOnlyFile redis,
             LongSupplier redisBytes,
             BiConsumer<Long, String> room,
             Disks disks) {
         this.data = data;
         this.archive = archive;
-        this.troubles = troubles;
+        this.faults = faults;
         this.redis = redis;
         this.redisBytes = redisBytes;
         this.room = room;
@@ -180,10 +180,10 @@ public final class DiskWatch {
     /** The state for health. A failing disk takes precedence over files that are missing or damaged. */
     public State state() {
         State room = state;
-        if (room.status() == Status.FAILING || troubles.isEmpty()) {
+        if (room.status() == Status.FAILING || faults.isEmpty()) {
             return room;
         }
-        List<ArchiveFaults.Fault> all = troubles.all();
+        List<ArchiveFaults.Fault> all = faults.all();
         String named = all.stream().limit(FILES_NAMED).map(Object::toString).collect(Collectors.joining("; "));
         String more = all.size() > FILES_NAMED ? "; and " + (all.size() - FILES_NAMED) + " more" : "";
         return new State(
@@ -290,10 +290,10 @@ public final class DiskWatch {
     private void updatePressure(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
         if (rewriteBytes < SHRINK_BYTES || spareBytes >= SHORT_BYTES + rewriteBytes / 4) {
             pressure = DiskPressure.NONE;
-            calmLooks = Math.min(CALM_LOOKS, calmLooks + 1);
+            calmChecks = Math.min(CALM_LOOKS, calmChecks + 1);
             return;
         }
-        if (calmLooks == CALM_LOOKS) {
+        if (calmChecks == CALM_LOOKS) {
             LOG.warn(
                     "the disk of {} is short: archived events are trimmed from Redis early, and Redis writes its files"
                             + " anew. These have {} MiB, and {} MiB are free",
@@ -301,7 +301,7 @@ public final class DiskWatch {
                     rewriteBytes >> 20,
                     freeBytes >> 20);
         }
-        calmLooks = 0;
+        calmChecks = 0;
         pressure = refusing ? DiskPressure.REFUSING : DiskPressure.SHORT;
     }
 
@@ -311,7 +311,7 @@ public final class DiskWatch {
      */
     private void shrinkIfDue(AppendOnlyFile file, long freeBytes, long rewriteBytes) {
         boolean isWanted = refusing || pressure != DiskPressure.NONE;
-        shrunkLooks = isWanted ? Math.min(SHRINK_LOOKS, shrunkLooks + 1) : SHRINK_LOOKS;
+        shrunkChecks = isWanted ? Math.min(SHRINK_LOOKS, shrunkChecks + 1) : SHRINK_LOOKS;
         long usedBytes = redisBytes.getAsLong();
         long heldBytes = usedBytes == 0 ? rewriteBytes : usedBytes;
         boolean holdsLess = heldBytes + SHRINK_BYTES <= Math.max(shrunkBytes, rewriteBytes);
@@ -323,10 +323,10 @@ public final class DiskWatch {
                 : DiskReserve.GROWTH_BYTES;
         boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + keptBytes;
         boolean isDue = refusing
-                ? shrunkLooks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)
-                : isWanted && halves && shrunkLooks >= SHRINK_LOOKS_MIN;
+                ? shrunkChecks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)
+                : isWanted && halves && shrunkChecks >= SHRINK_LOOKS_MIN;
         if (fits && isDue) {
-            shrunkLooks = 0;
+            shrunkChecks = 0;
             shrunkBytes = heldBytes;
             file.shrink();
         }

@@ -107,7 +107,7 @@ public final class HandOver {
                 return shard.pause(QUIET_LOOK_MS).compose(passed -> releaseWhenQuiet());
             }
             shard.endFoldsAndUploads();
-            return tellNextOwner()
+            return notifyNextOwner()
                     .transform(written -> shard.closeLiveLog())
                     .compose(closed -> shard.hasEventsOnlyHere()
                             ? Future.failedFuture(
@@ -120,7 +120,7 @@ public final class HandOver {
      * Records the clean stop in Redis, unless a loss isn't stored yet. Without that record, the next owner continues at
      * the end of the id reservation, as after a kill.
      */
-    private Future<Void> tellNextOwner() {
+    private Future<Void> notifyNextOwner() {
         return shard.hasUnstoredLoss() ? Future.succeededFuture() : shard.within(CONFIRM_MS, shard.writeStopToRedis());
     }
 

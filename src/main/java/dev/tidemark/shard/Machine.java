@@ -57,7 +57,7 @@ public interface Machine {
     int fleetStreams();
 
     /** The sizes of subscribers' batches, and how far subscribers may lag. */
-    default ReadLimits pace() {
+    default ReadLimits limits() {
         return ReadLimits.DEFAULT;
     }
 

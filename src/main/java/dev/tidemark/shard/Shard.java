@@ -99,7 +99,7 @@ public final class Shard {
     private final Vertx vertx;
     private final Clock clock;
     private final ShardOptions options;
-    private final OpenedState found;
+    private final OpenedState opened;
     private final StartSteps steps;
     private final ShardIds ids;
     private final RemovalLog removals;
@@ -125,8 +125,8 @@ public final class Shard {
     private final LifetimeRound lives;
     private final ShardCollections collections;
     private final Sweeper sweeper;
-    private final ErasureRecorder hiding;
-    private final AgeEraser aging;
+    private final ErasureRecorder recorder;
+    private final AgeEraser ageEraser;
 
     /**
      * Starts a shard with the streams of {@code state}. The shard then serves requests; {@link #beginWork} starts its
@@ -137,8 +137,8 @@ public final class Shard {
         return machine.vertx()
                 .executeBlocking(() -> {
                     fileBytes.set(LongFiles.fileBytes(
-                            options.fileBytes(), state.found().data()));
-                    return new ShardIds(machine, state.found(), state, options, steps);
+                            options.fileBytes(), state.opened().data()));
+                    return new ShardIds(machine, state.opened(), state, options, steps);
                 })
                 .compose(ShardIds::begin)
                 .compose(steps::unlessStopping)
@@ -155,32 +155,32 @@ public final class Shard {
         clock = ids.retentionClock;
         removals = new RemovalLog(clock);
         MemoryPool memory = machine.memory();
-        found = state.found();
+        opened = state.opened();
         CallerContext callers = CallerContext.of(vertx);
-        liveLog = found.live().liveLog();
+        liveLog = opened.live().liveLog();
         loop = ((VertxInternal) vertx).createEventLoopContext();
         options.blocks()
                 .apply(
                         new BlockGate(machine, loop, state.formats()),
-                        found.data().format() >= StoredFormat.BLOCKS,
-                        found.archive(),
+                        opened.data().format() >= StoredFormat.BLOCKS,
+                        opened.archive(),
                         liveLog);
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(vertx, clock, options.keepers(), liveLog, ids.ids, options.keeperLimits(), memory);
 
         pressure = new MemoryPressure(new Windows(), options.redis().memoryHighPercent(), clock, keepers::liveLogRoom);
         disk = new DiskWatch(
-                found.data().path(),
-                found.data().archive(),
-                found.archive().faults(),
-                found.live().appendOnlyFile(),
+                opened.data().path(),
+                opened.data().archive(),
+                opened.archive().faults(),
+                opened.live().appendOnlyFile(),
                 () -> pressure.usage().usedBytes(),
                 keepers::diskRoom,
                 directory -> DiskWatch.Space.of(machine.disk(), directory));
         work = new BackgroundWork(vertx, steps::areStopping);
 
         storage = state.storage(new Storage.Dependencies(
-                machine, options, found, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
+                machine, options, opened, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
         catalog = new Catalog(
@@ -199,13 +199,13 @@ public final class Shard {
                 storage::awaitAllDurable,
                 sources,
                 rules.autoCreate(),
-                rules.max(found.young().queue().options().bytesMax() > 0),
+                rules.max(opened.young().queue().options().bytesMax() > 0),
                 rules.perMinuteMax(),
                 clock,
                 callers);
         streams.lifetimes.logTo(removals);
-        found.archive().watchPruning(this::pruned);
-        found.archive().use(new LongFiles(found.data(), this::fileBounds));
+        opened.archive().watchPruning(this::pruned);
+        opened.archive().use(new LongFiles(opened.data(), this::fileBounds));
         retention = new RetentionVerticle(
                 streams,
                 storage.folds(),
@@ -218,7 +218,7 @@ public final class Shard {
                 options.foldMaxLagMs(),
                 machine.visitsMax());
         storage.attach(catalog, streams, retention);
-        if (!found.young().own().isEmpty()) {
+        if (!opened.young().own().isEmpty()) {
             Runnable leave = streams.shareHeap(memory);
             steps.undoBy(() -> {
                 leave.run();
@@ -236,14 +236,14 @@ public final class Shard {
                 reads,
                 managed,
                 storage::awaitDurable,
-                storage.newPlaces(),
+                storage.newTargets(),
                 options.eraseWithinMs(),
                 steps::areStopping,
                 new VertxLoops(vertx),
                 clock);
         sweeper = new Sweeper(erasing);
-        hiding = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
-        aging = new AgeEraser(erasing, hiding, removals);
+        recorder = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
+        ageEraser = new AgeEraser(erasing, recorder, removals);
         lives = new LifetimeRound(
                 streams.lifetimes,
                 keepers,
@@ -271,7 +271,7 @@ public final class Shard {
     }
 
     private Future<Long> eraseOverdue(LiveStream stream) {
-        if (interim().isPresent() || !found.archive().longFiles().mayExist()) {
+        if (interim().isPresent() || !opened.archive().longFiles().mayExist()) {
             return Future.succeededFuture(Long.MAX_VALUE);
         }
         return vertx.executeBlocking(() -> storage.archive(stream.id()).oldestLongFile(), false)
@@ -286,7 +286,7 @@ public final class Shard {
                                     file.last().ms(),
                                     stream.settings().archiveMaxAgeMs(),
                                     clock.retentionMs());
-                    Optional.ofNullable(streams.find(stream.id())).ifPresent(same -> aging.erase(same, late));
+                    Optional.ofNullable(streams.find(stream.id())).ifPresent(same -> ageEraser.erase(same, late));
                     return late.nextMs();
                 });
     }
@@ -306,7 +306,7 @@ public final class Shard {
                 storage.folds()::status,
                 sources::behind,
                 clock);
-        return new StreamReads(ports, machine.pace(), machine.memory().clients);
+        return new StreamReads(ports, machine.limits(), machine.memory().clients);
     }
 
     private ShardGroups groups(MemoryPool memory, CallerContext callers) {
@@ -319,7 +319,7 @@ public final class Shard {
             return Future.succeededFuture();
         });
         streams.watch(stream -> all.changed(stream.name().owner()));
-        if (!found.young().own().isEmpty()) {
+        if (!opened.young().own().isEmpty()) {
             streams.watchStorage(stream -> {
                 if (!stream.isIdle()) {
                     all.unloaded.remove(stream.name().owner());
@@ -336,7 +336,7 @@ public final class Shard {
                 storage::awaitAllDurable,
                 storage::durableThrough,
                 disk::failure,
-                !found.listing().bad().isEmpty(),
+                !opened.listing().bad().isEmpty(),
                 options.limits().eventBytesMax(),
                 machine.waitingSourcesMax(),
                 machine.memory().clients,
@@ -372,9 +372,9 @@ public final class Shard {
                 .onSuccess(deployed::accept)
                 .compose(running -> sources.deploy(adoption, deployed))
                 .compose(running -> work.every(
-                        BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(this::lookAtDisk)))
-                .compose(looked -> storage.firstListing())
-                .compose(looked -> ids.firstReservation())
+                        BackgroundWork.OFTEN_MS, "the disk can't be looked at", () -> work.onWorker(this::checkDisk)))
+                .compose(checked -> storage.firstListing())
+                .compose(checked -> ids.firstReservation())
                 .map(this);
     }
 
@@ -414,14 +414,14 @@ public final class Shard {
     private void beginErasing() {
         Consumer<KeeperStream> changed = stream -> {
             sweeper.changed(stream);
-            aging.changed(stream);
+            ageEraser.changed(stream);
         };
         streams.watch(changed);
         streams.watchStorage(changed);
         streams.watchYoung(sweeper::track);
         sweeper.periodicJobs()
                 .forEach(beat -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", beat));
-        work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", aging::tick);
+        work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", ageEraser::tick);
     }
 
     /** Ends all subscriptions, reads and takes. */
@@ -481,7 +481,7 @@ public final class Shard {
     }
 
     /** The steps for the stop of a cluster's shard that no other node takes over. */
-    public FinalStop lastOwner() {
+    public FinalStop finalStop() {
         return storage;
     }
 
@@ -490,12 +490,12 @@ public final class Shard {
      * upload nothing, and may have no claim in the tier. Any thread.
      */
     public boolean isForgotten() {
-        return found.tierOwner() == null && liveLog.isUndone();
+        return opened.tierOwner() == null && liveLog.isUndone();
     }
 
     /** True if a cluster's shard has permanently lost its Redis prefix or its tier. Any thread. */
     public boolean isFenced() {
-        TierOwner owner = found.tierOwner();
+        TierOwner owner = opened.tierOwner();
         return owner == null ? liveLog.isFenced() : Succession.isFenced(liveLog.isFenced(), owner);
     }
 
@@ -518,7 +518,7 @@ public final class Shard {
                 new CollectedReads(reads, new VertxLoops(vertx)),
                 ManyStreamPorts.of(streams, options.keeperLimits().idleMs()),
                 this::foldNow,
-                new Erasures((name, member) -> hiding, reads, this::foldNow),
+                new Erasures((name, member) -> recorder, reads, this::foldNow),
                 groups,
                 journals.overview(groups),
                 health,
@@ -555,7 +555,7 @@ public final class Shard {
      */
     public InCluster serve(int number, SpreadPorts cluster, Reads ofNode, Health health) {
         journals.ofNode = ofNode;
-        aging.reportTo(id -> cluster.shards()
+        ageEraser.reportTo(id -> cluster.shards()
                 .at(Shards.home(id.name(), options.shards()), EraseCalls.class)
                 .erased(id));
         MemberDirectory directory = new MemberDirectory(streams, liveLog::isTaken, ids.ids, clock);
@@ -586,7 +586,7 @@ public final class Shard {
                         Groups.class,
                         groups,
                         EraseCalls.class,
-                        hiding,
+                        recorder,
                         ArchiveCalls.class,
                         new LocalArchives(streams, reads, storage::sizes, cluster, steps::areStopping)));
     }
@@ -605,20 +605,20 @@ public final class Shard {
                 streams,
                 keepers,
                 ids.ids,
-                found.live(),
+                opened.live(),
                 pressure,
                 storage.folds(),
                 storage.foldMetrics(),
                 retention,
                 ids.retentionClock,
-                found.archive(),
+                opened.archive(),
                 disk,
                 reads,
                 audits,
                 groups,
                 collections,
                 sweeper,
-                aging,
+                ageEraser,
                 sources,
                 storage.tier().orElse(null),
                 streams::idleCount,
@@ -640,7 +640,7 @@ public final class Shard {
         }
     }
 
-    private void lookAtDisk() {
+    private void checkDisk() {
         disk.checkDisks();
         pressure.diskIs(disk.pressure());
     }
@@ -717,12 +717,12 @@ public final class Shard {
 
         @Override
         public Future<?> closeLiveLog() {
-            return found.live().close();
+            return opened.live().close();
         }
 
         @Override
         public String directory() {
-            return found.data().path().toString();
+            return opened.data().path().toString();
         }
 
         @Override

@@ -101,7 +101,7 @@ public final class ShardIds {
     private static final long FIRST_MS_MAX = 1_000;
 
     private final Vertx vertx;
-    private final OpenedState found;
+    private final OpenedState opened;
     private final Store store;
     private final ReservationFile file;
     private final AcknowledgedFile acknowledged;
@@ -117,16 +117,16 @@ public final class ShardIds {
     public final RetentionClock retentionClock;
 
     /** Gathers the evidence of how the previous owner ended, and builds the reservation from it. Blocks. */
-    ShardIds(Machine machine, OpenedState found, Store store, ShardOptions options, StartSteps steps) {
+    ShardIds(Machine machine, OpenedState opened, Store store, ShardOptions options, StartSteps steps) {
         boolean hasTier = options.tier() != null;
         vertx = machine.vertx();
         Clock clock = machine.clock();
-        this.found = found;
+        this.opened = opened;
         this.store = store;
-        acknowledged = found.data().acknowledged(machine.bootId());
+        acknowledged = opened.data().acknowledged(machine.bootId());
         steps.undoBy(() -> vertx.executeBlocking(Executors.callable(acknowledged::close)));
-        file = found.data().reservation();
-        archived = Position.max(found.archive().newest(), found.young().newest());
+        file = opened.data().reservation();
+        archived = Position.max(opened.archive().newest(), opened.young().newest());
         Evidence.Reserved reserved = Evidence.Reserved.in(file);
         retentionClock = new RetentionClock(
                 clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
@@ -135,13 +135,15 @@ public final class ShardIds {
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
                 archived,
-                Evidence.Redis.of(found.live().facts())
-                        .withForgottenYoung(found.young().areForgotten()),
-                hasTier && (found.young().exist() || !found.listing().streams().isEmpty()),
-                found.claims(),
+                Evidence.Redis.of(opened.live().facts())
+                        .withForgottenYoung(opened.young().areForgotten()),
+                hasTier
+                        && (opened.young().exist()
+                                || !opened.listing().streams().isEmpty()),
+                opened.claims(),
                 store.marks().map(ProgressMarks::copies).orElse(Evidence.Copies.NONE),
                 clock.wallMs());
-        boolean isLossAccepted = AcceptedLoss.in(found.data()) != null;
+        boolean isLossAccepted = AcceptedLoss.in(opened.data()) != null;
         before = isLossAccepted ? RecoveredState.withAcceptedLoss(evidence) : RecoveredState.of(evidence);
         if (isLossAccepted) {
             LOG.warn("this directory was restored with --accept-loss: readers get no gap where the backup ends");
@@ -149,7 +151,7 @@ public final class ShardIds {
             LOG.warn("{}: what was acknowledged last may be lost{}", before.doubt(), endOfGaps());
         }
         if (before.doubtsAcknowledgements()) {
-            store.marks().ifPresent(marks -> found.listing().streams().forEach(this::addSlots));
+            store.marks().ifPresent(marks -> opened.listing().streams().forEach(this::addSlots));
             acknowledged.markAllUncertain();
         }
         lacksAcknowledgements =
@@ -169,7 +171,7 @@ public final class ShardIds {
                 },
                 clock,
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown(), this::isRedisOlder),
-                found.live().liveLog().isAlone());
+                opened.live().liveLog().isAlone());
     }
 
     /**
@@ -181,7 +183,7 @@ public final class ShardIds {
             return file.lastRunMs();
         }
         long reservedMs = last == null ? 0 : Math.max(last.highMs(), last.stoppedMs());
-        return found.listing().streams().stream()
+        return opened.listing().streams().stream()
                 .mapToLong(StreamRecord::createdMs)
                 .reduce(Math.max(reservedMs, archived.ms()), Math::max);
     }
@@ -321,7 +323,7 @@ public final class ShardIds {
                     file.write(before.running(highMs, startMs, holder), this::advance);
                     acknowledged.reached(archived);
                     if (!hasReserved) {
-                        AcceptedLoss.remove(found.data());
+                        AcceptedLoss.remove(opened.data());
                         hasReserved = true;
                     }
                 })))
@@ -334,7 +336,7 @@ public final class ShardIds {
      * have them all.
      */
     private Future<String> redisAtRisk() {
-        return found.live().liveLog().replicas().haveAll()
+        return opened.live().liveLog().replicas().haveAll()
                 ? Future.succeededFuture(ReservationFile.REPLICATED)
                 : store.redisRunId();
     }
@@ -344,7 +346,7 @@ public final class ShardIds {
         // Events in an acceptance window stay in Redis, and only their stored acknowledgements would reveal a loss.
         acknowledged.force();
         IdReservation.Stop stop = store.stop(ids, streams);
-        file.write(before.stopped(ids, stop, found.live().facts().runId()), this::advance);
+        file.write(before.stopped(ids, stop, opened.live().facts().runId()), this::advance);
     }
 
     /** Writes the state of ids and frontiers to Redis, for the next owner. */
@@ -365,6 +367,6 @@ public final class ShardIds {
     /** The state of ids and frontiers at a hand-over, as text for a marker in the tier. */
     public String handOverText(Collection<KeeperStream> streams) {
         return file.format(
-                before.stopped(ids, ids.handOver(streams), found.live().facts().runId()));
+                before.stopped(ids, ids.handOver(streams), opened.live().facts().runId()));
     }
 }

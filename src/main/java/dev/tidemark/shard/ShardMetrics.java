@@ -46,7 +46,7 @@ public record ShardMetrics(
         ShardGroups groups,
         ShardCollections collections,
         Sweeper sweeper,
-        AgeEraser aging,
+        AgeEraser ageEraser,
         AdoptedSources sources,
         @Nullable TierSync tier,
         IntSupplier idleStreams,

@@ -35,7 +35,7 @@ final class Alignment {
     private static final long RETRY_MS = 50;
 
     private final int index;
-    private final MemberProgress siblings;
+    private final MemberProgress memberProgress;
     private final SpreadStream all;
     private final SpreadPorts ports;
     private final Supplier<Future<Void>> open;
@@ -62,12 +62,12 @@ final class Alignment {
      */
     Alignment(
             int index,
-            MemberProgress siblings,
+            MemberProgress memberProgress,
             SpreadStream all,
             Supplier<Future<Void>> open,
             BooleanSupplier stopping) {
         this.index = index;
-        this.siblings = siblings;
+        this.memberProgress = memberProgress;
         this.all = all;
         this.open = open;
         this.stopping = stopping;
@@ -76,12 +76,12 @@ final class Alignment {
 
     /** The latest lead that this member knows, agreed or only proposed. */
     long proposedMs() {
-        return Math.max(proposedMs.get(), siblings.caughtUpMs());
+        return Math.max(proposedMs.get(), memberProgress.caughtUpMs());
     }
 
     /** Records the agreed and the proposed lead that another member has reported. */
     void recordLeads(long agreed, long proposed) {
-        siblings.follow(agreed);
+        memberProgress.follow(agreed);
         proposedMs.accumulateAndGet(proposed, Math::max);
     }
 
@@ -111,10 +111,10 @@ final class Alignment {
     /** The lead that must be agreed before the next append; 0 if there is none. */
     private long neededMs() {
         long wallMs = ports.clock().wallMs();
-        long firstMs = Math.max(siblings.firstIdMs(), aboveOthersMs);
-        long ownMs = firstMs > siblings.idTimeMs(wallMs) ? MemberProgress.caughtUpMs(firstMs, wallMs) : 0;
+        long firstMs = Math.max(memberProgress.firstIdMs(), aboveOthersMs);
+        long ownMs = firstMs > memberProgress.idTimeMs(wallMs) ? MemberProgress.caughtUpMs(firstMs, wallMs) : 0;
         long leadMs = Math.max(ownMs, proposedMs.get());
-        return leadMs > Math.max(wallMs, siblings.caughtUpMs()) ? leadMs : 0;
+        return leadMs > Math.max(wallMs, memberProgress.caughtUpMs()) ? leadMs : 0;
     }
 
     // ---- the appends that wait
@@ -162,19 +162,19 @@ final class Alignment {
         return hasQueriedOthers ? Math.min(ASK_MS, neededMs() - ports.clock().wallMs()) : ASK_MS;
     }
 
-    private Future<Void> decide(MemberStates standing) {
-        learn(standing);
+    private Future<Void> decide(MemberStates states) {
+        learn(states);
         long leadMs = neededMs();
         if (leadMs == 0) {
             return Future.succeededFuture();
         }
-        if (!standing.unsure().isEmpty()) {
+        if (!states.unsure().isEmpty()) {
             return ports.pause(Math.min(RETRY_MS, waitMsMax())).compose(later -> ask());
         }
         recordLeads(0, leadMs);
-        return all.broadcast(news(), waitMsMax()).compose(told -> {
-            learn(told);
-            if (siblings.caughtUpMs() < leadMs) {
+        return all.broadcast(news(), waitMsMax()).compose(reported -> {
+            learn(reported);
+            if (memberProgress.caughtUpMs() < leadMs) {
                 return ports.pause(Math.min(RETRY_MS, waitMsMax())).compose(later -> ask());
             }
             // Reporting the agreement saves the others a query. If the message is lost, they find out by themselves.
@@ -184,20 +184,20 @@ final class Alignment {
     }
 
     private MemberCalls.News news() {
-        return new MemberCalls.News(Position.ZERO, Position.ZERO, siblings.caughtUpMs(), proposedMs());
+        return new MemberCalls.News(Position.ZERO, Position.ZERO, memberProgress.caughtUpMs(), proposedMs());
     }
 
     /**
      * Records the members' states. After the first responses, this member's ids start above the newest event and above
      * the lowest frontier of the others, because Redis may have lost this member's own frontier.
      */
-    private void learn(MemberStates standing) {
-        recordLeads(standing.agreedMs(), standing.proposedMs());
-        siblings.sealed(standing.frontier());
-        boolean hasAll = standing.unsure().isEmpty();
+    private void learn(MemberStates states) {
+        recordLeads(states.agreedMs(), states.proposedMs());
+        memberProgress.sealed(states.frontier());
+        boolean hasAll = states.unsure().isEmpty();
         if (!hasQueriedOthers || (hasAll && !allResponded)) {
-            Position lowest = standing.without(member -> member == index).lowestFrontier();
-            Position passed = Position.max(standing.newest(), lowest.equals(Position.MAX) ? Position.ZERO : lowest);
+            Position lowest = states.without(member -> member == index).lowestFrontier();
+            Position passed = Position.max(states.newest(), lowest.equals(Position.MAX) ? Position.ZERO : lowest);
             aboveOthersMs = Math.max(aboveOthersMs, passed.ms() + 1);
             allResponded = hasAll;
             hasQueriedOthers = true;

@@ -85,12 +85,12 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
 
     private <T> Future<T> asWhole(StreamName name, Append<T> append) {
         return append.toWhole().recover(failure -> {
-            Spread told = Spread.fromRefusal(name, failure);
-            if (told == null) {
+            Spread reported = Spread.fromRefusal(name, failure);
+            if (reported == null) {
                 return Future.failedFuture(failure);
             }
-            spreads.learn(told);
-            return append.toMember(told)
+            spreads.learn(reported);
+            return append.toMember(reported)
                     .recover(again -> Future.failedFuture(
                             Problem.isNotFound(again)
                                     ? Problem.unavailable(

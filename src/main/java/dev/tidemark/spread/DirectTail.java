@@ -56,10 +56,10 @@ public final class DirectTail {
                             member -> members.isEmpty() || members.contains(member)
                                     ? stream.call(member, (calls, id) -> calls.keys(id, n, Position.MAX, bytesMax))
                                     : null)
-                    .map(answers -> {
+                    .map(responses -> {
                         SortedMap<Integer, MemberCalls.Keys> keys = new TreeMap<>();
-                        IntStream.range(0, answers.size())
-                                .forEach(member -> answers.get(member).ifPresent(own -> keys.put(member, own)));
+                        IntStream.range(0, responses.size())
+                                .forEach(member -> responses.get(member).ifPresent(own -> keys.put(member, own)));
                         return new MemberResponses(stream.spread, keys);
                     });
         });

@@ -37,7 +37,7 @@ public final class LocalArchives implements ArchiveCalls {
     /** The checks under way, each with its last step. Guarded by this. */
     private final Map<Long, Check> checks = new HashMap<>();
 
-    private record Check(Future<Verification> begun, int step, Future<Verification.Step> answer) {}
+    private record Check(Future<Verification> begun, int step, Future<Verification.Step> response) {}
 
     /** @param stopping true once the shard leaves this node */
     public LocalArchives(
@@ -69,7 +69,7 @@ public final class LocalArchives implements ArchiveCalls {
     @Override
     public Future<Void> prune(StreamId id, ArchiveCut cut) {
         return of(id, member -> {
-            Objects.requireNonNull(member.siblings).pruneTo(cut);
+            Objects.requireNonNull(member.memberProgress).pruneTo(cut);
             return Future.succeededFuture();
         });
     }
@@ -89,7 +89,7 @@ public final class LocalArchives implements ArchiveCalls {
     private synchronized Future<Verification.Step> step(StreamId id, long check, int step) {
         Check last = checks.get(check);
         if (last != null && last.step == step) {
-            return last.answer;
+            return last.response;
         }
         if (step != (last == null ? 0 : last.step + 1)) {
             return Future.failedFuture(ended());
@@ -101,14 +101,14 @@ public final class LocalArchives implements ArchiveCalls {
         Future<Verification> begun = last == null ? reads.verify(id.name()) : last.begun;
         Check next = new Check(begun, step, ports.callers().here(begun).compose(Verification::next));
         checks.put(check, next);
-        next.answer.onComplete(answered -> {
-            if (answered.failed() || answered.result().end()) {
+        next.response.onComplete(responded -> {
+            if (responded.failed() || responded.result().end()) {
                 stop(check, step);
             } else {
                 ports.loops().loop().schedule(IDLE_MS, () -> stop(check, step));
             }
         });
-        return next.answer;
+        return next.response;
     }
 
     private static Problem ended() {
@@ -122,7 +122,7 @@ public final class LocalArchives implements ArchiveCalls {
         Check last = checks.get(check);
         if (last != null && last.step <= step) {
             checks.remove(check);
-            last.answer.onComplete(answered -> last.begun.onSuccess(Verification::stop));
+            last.response.onComplete(responded -> last.begun.onSuccess(Verification::stop));
         }
     }
 

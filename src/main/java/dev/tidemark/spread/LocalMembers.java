@@ -93,9 +93,9 @@ public final class LocalMembers implements MemberCalls {
     }
 
     @Override
-    public Future<MemberState> reach(StreamId id, News told, long waitMs) {
+    public Future<MemberState> reach(StreamId id, News reported, long waitMs) {
         return of(id, member -> {
-            news.receive(member, told);
+            news.receive(member, reported);
             return waitMs == 0
                     ? state(member)
                     : StreamWait.until(
@@ -103,7 +103,7 @@ public final class LocalMembers implements MemberCalls {
                             ports.loops().loop(),
                             waitMs,
                             () -> state(member),
-                            state -> !state.own().seam().frontier().isBefore(told.newest()));
+                            state -> !state.own().seam().frontier().isBefore(reported.newest()));
         });
     }
 

@@ -61,7 +61,7 @@ public final class MemberNews {
     void receive(KeeperStream stream, MemberCalls.News news) {
         Member member = of(stream);
         member.alignment.recordLeads(news.caughtUpMs(), news.proposedMs());
-        member.siblings.sealed(news.sealed());
+        member.memberProgress.sealed(news.sealed());
         directory.reach(stream, news.newest());
     }
 
@@ -76,12 +76,12 @@ public final class MemberNews {
         }
         member.alignIfAhead(own.seam().tail());
         return new MemberCalls.MemberState(
-                own, member.siblings.sealed(), member.siblings.caughtUpMs(), member.alignment.proposedMs());
+                own, member.memberProgress.sealed(), member.memberProgress.caughtUpMs(), member.alignment.proposedMs());
     }
 
     private final class Member {
         private final KeeperStream stream;
-        private final MemberProgress siblings;
+        private final MemberProgress memberProgress;
         private final SpreadStream all;
         private final int index;
 
@@ -91,10 +91,10 @@ public final class MemberNews {
 
         Member(KeeperStream stream) {
             this.stream = stream;
-            siblings = Objects.requireNonNull(stream.siblings);
+            memberProgress = Objects.requireNonNull(stream.memberProgress);
             all = new SpreadStream(Spread.of(stream), ports, () -> {});
             index = stream.node(0);
-            alignment = new Alignment(index, siblings, all, stream::open, stopping);
+            alignment = new Alignment(index, memberProgress, all, stream::open, stopping);
         }
 
         /**
@@ -111,12 +111,12 @@ public final class MemberNews {
 
         /** True if this member has an event that the others may not know of. */
         boolean hasNews() {
-            return stream.newest().isAfter(siblings.reached());
+            return stream.newest().isAfter(memberProgress.reached());
         }
 
         void announceSoon() {
             if (!announcing.get() && announcing.compareAndSet(false, true)) {
-                Position heard = siblings.reached();
+                Position heard = memberProgress.reached();
                 // The members' delays differ, so that one of them comes first and announces for all.
                 ports.loops().loop().schedule(ANNOUNCE_MS + ANNOUNCE_MS * index / all.members(), () -> announce(heard));
             }
@@ -126,7 +126,7 @@ public final class MemberNews {
             if (stopping.getAsBoolean() || stream.isDeleted()) {
                 return;
             }
-            boolean isFirst = siblings.reached().equals(heardBefore) && hasNews();
+            boolean isFirst = memberProgress.reached().equals(heardBefore) && hasNews();
             Future<?> announced =
                     isFirst ? all.memberStates(Alignment.ASK_MS).compose(this::announce) : Future.succeededFuture();
             announced.onComplete(ended -> {
@@ -137,9 +137,9 @@ public final class MemberNews {
             });
         }
 
-        private Future<MemberStates> announce(MemberStates standing) {
-            Position newest = standing.newest();
-            return all.reach(standing, newest, Alignment.ASK_MS)
+        private Future<MemberStates> announce(MemberStates states) {
+            Position newest = states.newest();
+            return all.reach(states, newest, Alignment.ASK_MS)
                     .compose(reached -> all.broadcast(reached.news(newest), Alignment.ASK_MS));
         }
     }

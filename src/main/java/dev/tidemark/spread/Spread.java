@@ -84,13 +84,13 @@ public record Spread(StreamId id, int members, boolean windowed, boolean collect
 
     /** The stream that a {@link ShardReads#refusalAsWhole} describes; null for other failures. */
     static @Nullable Spread fromRefusal(StreamName name, Throwable failure) {
-        Map<String, Object> told = failure instanceof Problem problem ? problem.fields() : Map.of();
-        return told.get("spread") instanceof Number members
+        Map<String, Object> reported = failure instanceof Problem problem ? problem.fields() : Map.of();
+        return reported.get("spread") instanceof Number members
                 ? parseOrNull(
                         name,
-                        told.get("generation") + " " + members
-                                + ("true".equals(told.get("windowed")) ? " windowed" : "")
-                                + ("true".equals(told.get("collects")) ? " collects" : ""))
+                        reported.get("generation") + " " + members
+                                + ("true".equals(reported.get("windowed")) ? " windowed" : "")
+                                + ("true".equals(reported.get("collects")) ? " collects" : ""))
                 : null;
     }
 }

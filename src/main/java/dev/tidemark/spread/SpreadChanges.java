@@ -91,7 +91,7 @@ public final class SpreadChanges implements Streams {
                         : directory.removeIf(
                                 member,
                                 () -> ports.shards().at(home, MemberCalls.class).wasDeleted(member.id())))
-                .onFailure(away -> ports.loops().loop().schedule(RECHECK_MS, () -> removeIfHeadDeleted(member)));
+                .onFailure(unreachable -> ports.loops().loop().schedule(RECHECK_MS, () -> removeIfHeadDeleted(member)));
     }
 
     @Override

@@ -210,12 +210,12 @@ public final class SpreadMap {
         return read.succeeded()
                 ? read
                 : read.recover(failure -> {
-                    Spread told = Spread.fromRefusal(name, failure);
-                    if (told == null) {
+                    Spread reported = Spread.fromRefusal(name, failure);
+                    if (reported == null) {
                         return Future.failedFuture(failure);
                     }
-                    learn(told);
-                    return spread.apply(stream(told));
+                    learn(reported);
+                    return spread.apply(stream(reported));
                 });
     }
 }

@@ -73,7 +73,7 @@ public final class SpreadPruning {
                         ports.holdMs(),
                         member -> stream.call(
                                 member, ArchiveCalls.class, (calls, id) -> calls.sizes(id, fileBytes, segmentBytes)))
-                .map(answers -> answers.stream().flatMap(Optional::stream).toList());
+                .map(responses -> responses.stream().flatMap(Optional::stream).toList());
     }
 
     private Future<Void> sendCut(SpreadStream stream, ArchiveCut cut) {

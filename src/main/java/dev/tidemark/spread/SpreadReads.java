@@ -95,9 +95,9 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     private static Future<Long> length(SpreadStream stream) {
         return stream.memberStates(stream.ports.holdMs())
-                .compose(standing -> standing.missing().isEmpty()
-                        ? stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.lengthAbove(id, standing.expired()))
-                        : Future.failedFuture(stream.unreachableProblem(standing.missing())))
+                .compose(states -> states.missing().isEmpty()
+                        ? stream.fromEach(ArchiveCalls.class, (calls, id) -> calls.lengthAbove(id, states.expired()))
+                        : Future.failedFuture(stream.unreachableProblem(states.missing())))
                 .map(lengths -> lengths.stream().mapToLong(Long::longValue).sum());
     }
 
@@ -161,7 +161,7 @@ public final class SpreadReads implements Reads, FoldRequests {
                 name,
                 () -> whole.seam(name),
                 stream -> stream.memberStates(SEAM_MS)
-                        .compose(standing -> stream.earliest(standing, SEAM_MS).map(standing::seam)));
+                        .compose(states -> stream.earliest(states, SEAM_MS).map(states::seam)));
     }
 
     @Override
@@ -213,12 +213,12 @@ public final class SpreadReads implements Reads, FoldRequests {
         return map.either(name, () -> folds.foldNow(name), stream -> {
             long holdMs = stream.ports.holdMs();
             return stream.memberStates(holdMs)
-                    .compose(standing -> stream.reach(standing, standing.newest(), holdMs))
+                    .compose(states -> stream.reach(states, states.newest(), holdMs))
                     .compose(reached -> stream.fromEach(MemberCalls::fold))
                     .compose(folded -> stream.memberStates(holdMs))
-                    .compose(standing -> standing.missing().isEmpty()
-                            ? Future.succeededFuture(standing.seam().watermark())
-                            : Future.failedFuture(stream.unreachableProblem(standing.missing())));
+                    .compose(states -> states.missing().isEmpty()
+                            ? Future.succeededFuture(states.seam().watermark())
+                            : Future.failedFuture(stream.unreachableProblem(states.missing())));
         });
     }
 }

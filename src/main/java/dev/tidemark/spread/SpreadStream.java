@@ -108,11 +108,11 @@ public final class SpreadStream {
     public <T> Future<List<Optional<T>>> askAll(long timeoutMs, IntFunction<@Nullable Future<T>> ask) {
         List<Future<Optional<T>>> asked = new ArrayList<>();
         for (int member = 0; member < members(); member++) {
-            Future<T> answer = ask.apply(member);
+            Future<T> response = ask.apply(member);
             asked.add(
-                    answer == null
+                    response == null
                             ? Future.succeededFuture(Optional.empty())
-                            : answer.map(Optional::of)
+                            : response.map(Optional::of)
                                     .recover(failure -> SpreadPorts.isRetryable(failure)
                                             ? Future.succeededFuture(Optional.empty())
                                             : Future.failedFuture(failure)));
@@ -208,10 +208,10 @@ public final class SpreadStream {
      * their live logs; otherwise the failure asks the reader to retry.
      */
     public Future<Void> checkReached(MemberStates standing, Cursor cursor) {
-        SpreadPosition place = SpreadPosition.at(spread, cursor);
+        SpreadPosition readerPosition = SpreadPosition.at(spread, cursor);
         Position claimed = IntStream.range(0, members())
                 .filter(standing::has)
-                .mapToObj(member -> place.in(member).position())
+                .mapToObj(member -> readerPosition.in(member).position())
                 .reduce(cursor.position(), Position::max);
         if (!claimed.isAfter(standing.furthest())) {
             return Future.succeededFuture();

@@ -34,6 +34,6 @@ public record AdoptedKeyState(
         Future<@Nullable AdoptedKeyState> keyState(LiveStream stream);
 
         /** Replaces a stream's key state. The write survives a kill, but maybe not a power loss. */
-        Future<Void> keyState(LiveStream stream, AdoptedKeyState note);
+        Future<Void> keyState(LiveStream stream, AdoptedKeyState keyState);
     }
 }

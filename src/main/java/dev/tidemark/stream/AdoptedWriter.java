@@ -30,7 +30,7 @@ public interface AdoptedWriter {
     Future<Void> foldAll(LiveStream stream);
 
     /** Stores the state of the stream's key; see {@link AdoptedKeyState.Store}. */
-    Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState note);
+    Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState keyState);
 
     /** Stores in the stream's record the ordinal before its first entry, and the end of a loss that no entry follows. */
     Future<Void> recordEnds(LiveStream stream, long began, Position lostThrough);
@@ -65,7 +65,7 @@ public interface AdoptedWriter {
      * @param isNew true if this process created the stream
      * @param afterKill true if the previous process didn't stop cleanly, and so may not have stored the key's state
      * @param inDoubt true if the archive may be older than what the stream had, as after a restore
-     * @param note the key's state as an earlier process stored it; null if there is none
+     * @param keyState the key's state as an earlier process stored it; null if there is none
      */
     record Opened(
             @Nullable Entry newest,
@@ -74,7 +74,7 @@ public interface AdoptedWriter {
             boolean isNew,
             boolean afterKill,
             boolean inDoubt,
-            @Nullable AdoptedKeyState note) {
+            @Nullable AdoptedKeyState keyState) {
         public Opened with(@Nullable AdoptedKeyState found) {
             return new Opened(newest, reached, once, isNew, afterKill, inDoubt, found);
         }

@@ -151,10 +151,10 @@ public final class ChunkLog {
 
     /** Releases the oldest sealed chunks, as long as {@code leaving} allows; returns their heap bytes. */
     @CanIgnoreReturnValue
-    public long release(ReleaseRule leaving) {
+    public long release(ReleaseRule releaseRule) {
         long freed = 0;
         int first = from;
-        while (from < to && leaving.releases(sealed[from], freed)) {
+        while (from < to && releaseRule.releases(sealed[from], freed)) {
             freed += sealed[from].heapBytes();
             sealedEvents -= sealed[from].count();
             from++;

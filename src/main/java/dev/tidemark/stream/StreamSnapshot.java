@@ -155,10 +155,10 @@ public final class StreamSnapshot {
         return sum(stripe -> stripe.sealedBytesAfter(position));
     }
 
-    private long sum(ToLongFunction<StripeSnapshot> figure) {
+    private long sum(ToLongFunction<StripeSnapshot> metric) {
         long sum = 0;
         for (StripeSnapshot stripe : stripes) {
-            sum += figure.applyAsLong(stripe);
+            sum += metric.applyAsLong(stripe);
         }
         return sum;
     }

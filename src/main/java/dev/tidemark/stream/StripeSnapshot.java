@@ -66,10 +66,10 @@ public record StripeSnapshot(
         return sumAfter(position, Slice::payloadBytes);
     }
 
-    private long sumAfter(Position position, ToLongFunction<Slice> figure) {
+    private long sumAfter(Position position, ToLongFunction<Slice> metric) {
         long sum = 0;
         for (int i = chunks.size() - 1; i >= 0 && chunks.get(i).last().isAfter(position); i--) {
-            sum += figure.applyAsLong(chunks.get(i).slice().after(position));
+            sum += metric.applyAsLong(chunks.get(i).slice().after(position));
         }
         return sum;
     }

@@ -10,18 +10,18 @@ public final class ProgressLog {
 
     private final Clock clock;
     private final Consumer<String> log;
-    private long toldNs;
+    private long reportedNs;
 
     public ProgressLog(Clock clock, Consumer<String> log) {
         this.clock = clock;
         this.log = log;
-        toldNs = clock.monotonicNs();
+        reportedNs = clock.monotonicNs();
     }
 
     public synchronized void moved(Supplier<String> state) {
         long now = clock.monotonicNs();
-        if (now - toldNs >= EVERY_NS) {
-            toldNs = now;
+        if (now - reportedNs >= EVERY_NS) {
+            reportedNs = now;
             log.accept(state.get());
         }
     }

@@ -159,8 +159,8 @@ final class S3Store implements ObjectStore {
             return call.apply(client());
         } catch (S3Exception e) {
             String request = url + " refuses to " + what;
-            String answer = (e.statusCode() + " " + code(e)).trim();
-            throw mayPass(e) ? new IOException(request + ": " + answer, e) : new Refused(request, answer, e);
+            String response = (e.statusCode() + " " + code(e)).trim();
+            throw mayPass(e) ? new IOException(request + ": " + response, e) : new Refused(request, response, e);
         } catch (SdkException | UncheckedIOException e) {
             throw new IOException(url + " can't be asked to " + what + ": " + e.getMessage(), e);
         }
@@ -352,7 +352,7 @@ final class S3Store implements ObjectStore {
             @Override
             public HttpExecuteResponse call() throws IOException {
                 movedNs = clock.monotonicNs();
-                look();
+                check();
                 try {
                     return request.call();
                 } catch (IOException | RuntimeException e) {
@@ -367,7 +367,7 @@ final class S3Store implements ObjectStore {
                 }
             }
 
-            private void look() {
+            private void check() {
                 long leftNs = silenceNsMax - (clock.monotonicNs() - movedNs);
                 if (ended) {
                     return;
@@ -382,7 +382,7 @@ final class S3Store implements ObjectStore {
                 alarm = new CompletableFuture<Boolean>().orTimeout(leftNs, TimeUnit.NANOSECONDS);
                 var unused = alarm.exceptionallyAsync(
                         due -> {
-                            look();
+                            check();
                             return false;
                         },
                         aside);

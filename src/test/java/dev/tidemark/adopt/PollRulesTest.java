@@ -175,7 +175,7 @@ class PollRulesTest {
                     events.clear();
                     groupMade = false;
                 }
-                at = verdict.place();
+                at = verdict.readPosition();
                 return;
             }
             // With an older entry of ours in it, it is the same key that came back with less.
@@ -204,7 +204,7 @@ class PollRulesTest {
                     AdoptedWriter.Entry newest = events.get(events.size() - 1);
                     assertTrue(event.id().isAfter(newest.id()) && event.ordinal() > newest.ordinal());
                     if (i == 0) {
-                        judge(newest, entry, verdict.place(), replaced);
+                        judge(newest, entry, verdict.readPosition(), replaced);
                     }
                 }
                 events.add(event);

@@ -65,14 +65,14 @@ class DrainTest {
         cluster.add();
         StubNode added = cluster.nodes.get(3);
         added.prepareMs = 1_000;
-        for (int ms = 0; !added.node.arrival.awaited().isEmpty(); ms += 10) {
-            assertTrue(ms < 20_000, added.node.arrival.awaited());
+        for (int ms = 0; !added.node.joinProgress.awaited().isEmpty(); ms += 10) {
+            assertTrue(ms < 20_000, added.node.joinProgress.awaited());
             cluster.pass(10);
         }
         assertEquals(List.of(3, 3, 3, 3), loadsAfter(0));
         added.drain(true);
         assertEquals(List.of(4, 4, 4, 0), loadsAfter(5_000));
-        assertEquals("", added.node.arrival.awaited());
+        assertEquals("", added.node.joinProgress.awaited());
     }
 
     @Test
@@ -81,12 +81,12 @@ class DrainTest {
         StubNode added = cluster.nodes.get(3);
         added.isInterim = true;
         assertEquals(List.of(3, 3, 3, 3), loadsAfter(10_000));
-        assertTrue(added.node.arrival.awaited().contains("archives"));
+        assertTrue(added.node.joinProgress.awaited().contains("archives"));
         while (cluster.nodes.size() > 1) {
             cluster.nodes.remove(0).kill();
         }
         assertEquals(List.of(12), loadsAfter(10_000));
-        assertEquals("", added.node.arrival.awaited());
-        assertFalse(added.node.arrival.isOver());
+        assertEquals("", added.node.joinProgress.awaited());
+        assertFalse(added.node.joinProgress.isOver());
     }
 }

@@ -148,7 +148,7 @@ class BackPressureTest {
                 new ClientConnection(connection(), connections, HttpOptions.Timeouts.DEFAULT, Clock.system());
         channel.pipeline().removeFirst();
         channel.pipeline().replace(FrameDecoder.class, null, new RequestDecoder(8192, peer));
-        channel.pipeline().addFirst(peer.intake);
+        channel.pipeline().addFirst(peer.backPressure);
     }
 
     @Test

@@ -62,7 +62,7 @@ final class DueWatch {
 
     private void see(Watched group, Change.SetState hold, int index) {
         Position id = hold.ids().get(index);
-        DeliveryState mark = hold.mark();
+        DeliveryState mark = hold.state();
         DeliveryState before = group.marks.put(id, mark);
         if (mark.state() == State.HELD) {
             checkDelivery(group, id);

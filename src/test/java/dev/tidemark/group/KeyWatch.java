@@ -33,7 +33,7 @@ final class KeyWatch {
             if (change instanceof Change.Forget forget) {
                 forget.ids().forEach(pending::remove);
             } else if (change instanceof Change.SetState hold) {
-                State state = hold.mark().state();
+                State state = hold.state().state();
                 for (Position id : hold.ids()) {
                     if (part == null) {
                         check(id, state, pending);

@@ -203,12 +203,12 @@ class TierIT {
             fold(archive, part * Sample.DAY_MS / 2, 250);
             do {
                 beat(tier);
-            } while (!tier.figures.isReached());
+            } while (!tier.metrics.isReached());
         }
         store.failing = 0;
         beat(tier);
-        assertTrue(tier.figures.failures() > 0);
-        assertEquals(0, tier.figures.lagMs());
+        assertTrue(tier.metrics.failures() > 0);
+        assertEquals(0, tier.metrics.lagMs());
         assertTrue(segments() > 1);
 
         StreamArchive newest = newest("new");
@@ -225,7 +225,7 @@ class TierIT {
         read.failing = 100;
         clock.advanceMs(LAG_MS);
         beat(other);
-        assertFalse(other.figures.isReached());
+        assertFalse(other.metrics.isReached());
         assertEquals(
                 1,
                 tiered.readReverse(Position.MAX, Position.ZERO, 1, 1).events().count(),
@@ -238,7 +238,7 @@ class TierIT {
         beat(other);
         clock.advanceMs(10 * LAG_MS);
         beat(tier);
-        assertTrue(tier.figures.warning().contains("another server"), tier.figures::warning);
+        assertTrue(tier.metrics.warning().contains("another server"), tier.metrics::warning);
         assertEquals(newest.count(), newest("third").count());
     }
 
@@ -351,7 +351,7 @@ class TierIT {
         }
         assertEquals(TierOwner.CLAIMS_KEPT + 1, objects().size());
         beat(first);
-        assertTrue(first.figures.warning().contains("another server"));
+        assertTrue(first.metrics.warning().contains("another server"));
     }
 
     @Test
@@ -616,7 +616,7 @@ class TierIT {
 
         Tier elsewhere = tier(new MemoryStore(), "one");
         beat(elsewhere);
-        assertTrue(elsewhere.figures.warning().contains("the tier is empty"), elsewhere.figures::warning);
+        assertTrue(elsewhere.metrics.warning().contains("the tier is empty"), elsewhere.metrics::warning);
         ArchiveReader away = elsewhere.over(again, again.id(), 1);
         assertThrows(ArchiveException.class, () -> away.read(Position.ZERO, Position.MAX, 1, 1));
     }

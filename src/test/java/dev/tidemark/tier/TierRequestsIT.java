@@ -89,7 +89,7 @@ class TierRequestsIT {
             old.stream("s");
             old.foldAll();
             old.upload();
-            assertTrue(old.tier.figures.warning().startsWith("another server has used the tier since"));
+            assertTrue(old.tier.metrics.warning().startsWith("another server has used the tier since"));
         }
         assertEquals(before, store.list(""));
     }
@@ -126,7 +126,7 @@ class TierRequestsIT {
             scene.upload();
             scene.upload();
             assertTrue(scene.isCopied(good));
-            assertTrue(scene.tier.figures.warning().matches("no PUT of s/bad/.*; 1 stream is behind.*"));
+            assertTrue(scene.tier.metrics.warning().matches("no PUT of s/bad/.*; 1 stream is behind.*"));
         }
     }
 
@@ -140,14 +140,14 @@ class TierRequestsIT {
             streams.forEach(scene::delete);
             scene.upload();
             scene.upload();
-            assertTrue(scene.tier.figures.isReached());
-            assertTrue(scene.tier.figures.warning().startsWith("needless objects stay in the tier: no DELETE"));
+            assertTrue(scene.tier.metrics.isReached());
+            assertTrue(scene.tier.metrics.warning().startsWith("needless objects stay in the tier: no DELETE"));
             assertEquals(List.of(), store.list("s/s1/"));
 
             store.fails = (kind, name) -> false;
             scene.upload();
             assertEquals(List.of(), store.list("s/"));
-            assertEquals("", scene.tier.figures.warning());
+            assertEquals("", scene.tier.metrics.warning());
         }
     }
 
@@ -157,13 +157,13 @@ class TierRequestsIT {
             List<StreamArchive> streams = streams(scene, 4);
             scene.foldAll();
             scene.upload();
-            assertEquals("", scene.tier.figures.warning());
+            assertEquals("", scene.tier.metrics.warning());
             scene.upload();
             assertFalse(streams.stream().allMatch(scene::isCopied));
             assertEquals(
                     "the tier lags: 2 streams are behind, by up to 120 s; tier.uploads_per_minute or"
                             + " cluster.uploads_per_minute holds them back",
-                    scene.tier.figures.warning());
+                    scene.tier.metrics.warning());
         }
     }
 }

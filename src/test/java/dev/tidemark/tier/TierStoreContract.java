@@ -54,8 +54,8 @@ abstract class TierStoreContract extends ObjectStoreContract {
             // The replaced segments of the deleted stream are deleted a second time.
             scene.clock.advanceMs(600_000);
             scene.upload();
-            assertEquals("", scene.tier.figures.warning());
-            assertEquals(0, scene.tier.figures.failures());
+            assertEquals("", scene.tier.metrics.warning());
+            assertEquals(0, scene.tier.metrics.failures());
             assertEquals(2 * kept.size(), store.list("s/").size(), "a record and a segment of each stream");
 
             scene.tier.upload.leave(StopMark.of(scene.ends(), "ids"));

@@ -80,7 +80,7 @@ public final class AdoptedSources implements AdoptionSources {
     private final Clock clock;
     private final Function<LiveStream, ArchiveCount> archived;
     private final Map<String, RedisAddress> addresses;
-    private volatile @Nullable IgnoredKeys leftKeys;
+    private volatile @Nullable IgnoredKeys ignoredKeys;
     /** Filled before clients come in, and only read afterwards. */
     private final Map<String, AdoptVerticle> verticles = new LinkedHashMap<>();
 
@@ -114,13 +114,13 @@ public final class AdoptedSources implements AdoptionSources {
     public Future<Void> deploy(Ports parts, Consumer<String> deployed) {
         report = new AdoptionReport(parts.reads(), clock);
         Path file = parts.data().resolve(LEFT_KEYS);
-        return vertx.executeBlocking(() -> new IgnoredKeys(file), false).compose(left -> {
-            leftKeys = left;
-            return deploy(parts, left, deployed);
+        return vertx.executeBlocking(() -> new IgnoredKeys(file), false).compose(ignored -> {
+            ignoredKeys = ignored;
+            return deploy(parts, ignored, deployed);
         });
     }
 
-    private Future<Void> deploy(Ports parts, IgnoredKeys left, Consumer<String> deployed) {
+    private Future<Void> deploy(Ports parts, IgnoredKeys ignored, Consumer<String> deployed) {
         List<Future<String>> starting = new ArrayList<>();
         addresses.forEach((name, address) -> {
             AdoptVerticle verticle = new AdoptVerticle(
@@ -131,7 +131,7 @@ public final class AdoptedSources implements AdoptionSources {
                             parts.takeIn(),
                             history(parts.reads()),
                             (source, key) -> found(parts, source, key),
-                            left,
+                            ignored,
                             parts.trimmable(),
                             clock,
                             options.ownPrefix(),
@@ -224,9 +224,9 @@ public final class AdoptedSources implements AdoptionSources {
     }
 
     private boolean skip(String source, String key, Throwable why) {
-        String told = "'" + Problem.quote(key) + "' (" + why.getMessage() + ")";
-        LOG.warn("source {}: a key isn't adopted: {}", source, told);
-        skipped.put(source, told);
+        String reported = "'" + Problem.quote(key) + "' (" + why.getMessage() + ")";
+        LOG.warn("source {}: a key isn't adopted: {}", source, reported);
+        skipped.put(source, reported);
         return false;
     }
 
@@ -257,9 +257,9 @@ public final class AdoptedSources implements AdoptionSources {
     }
 
     /** Adds up a metric over all sources. */
-    public long sum(ToLongFunction<Adopter> figure) {
+    public long sum(ToLongFunction<Adopter> metric) {
         return verticles.values().stream()
-                .mapToLong(verticle -> figure.applyAsLong(verticle.adopter()))
+                .mapToLong(verticle -> metric.applyAsLong(verticle.adopter()))
                 .sum();
     }
 
@@ -339,7 +339,7 @@ public final class AdoptedSources implements AdoptionSources {
 
     /** Records whether rules must ignore a key. */
     private void setIgnored(Adoption adoption, boolean left) {
-        IgnoredKeys keys = leftKeys;
+        IgnoredKeys keys = ignoredKeys;
         if (keys != null && keys.set(adoption.source(), adoption.key(), left)) {
             vertx.executeBlocking(
                             () -> {

@@ -56,7 +56,7 @@ final class AdoptionReport {
             shown.put("too_large", status.tooLarge().entryId());
         }
         String trouble = Stream.of(status.trouble(), status.trimTrouble())
-                .filter(told -> !told.isEmpty())
+                .filter(reported -> !reported.isEmpty())
                 .collect(Collectors.joining("; "));
         if (!trouble.isEmpty()) {
             shown.put("trouble", trouble);

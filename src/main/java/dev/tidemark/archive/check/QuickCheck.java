@@ -73,28 +73,28 @@ public final class QuickCheck {
             Result before,
             long changedMs,
             Supplier<@Nullable ArchiveView> views,
-            ArchiveFaults troubles,
+            ArchiveFaults faults,
             StreamId stream) {
         ArchiveView view = views.get();
         long changed = changedMs * 31 + (view == null ? RollFiles.NONE : view.end().cycle);
         if (changed == before.changed && (!before.isUnfinished || budget.isEmpty())) {
             return before;
         }
-        VerifiedEnd proven = verifiedBy(view);
+        VerifiedEnd verified = verifiedBy(view);
         int[] cycles = folder.cycles();
         List<String> aside = folder.names().stream()
                 .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
                 .sorted()
                 .toList();
-        troubles.putAside(stream, aside.stream().map(folder.path()::resolve).toList());
+        faults.putAside(stream, aside.stream().map(folder.path()::resolve).toList());
         Result from = before.continuesWith(cycles) ? before : Result.NONE;
         Map<String, String> wrong = new TreeMap<>();
-        Result now = run(from, changed, cycles, proven, wrong);
-        if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != proven.cycle()) {
+        Result now = run(from, changed, cycles, verified, wrong);
+        if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != verified.cycle()) {
             // The newest file is another by now, so a pruning may have removed the one that we miss.
             return Result.NONE;
         }
-        troubles.quickChecked(
+        faults.quickChecked(
                 stream,
                 wrong,
                 file -> isBetween(from, file, now) && Files.exists(folder.path().resolve(file)));
@@ -119,13 +119,13 @@ public final class QuickCheck {
      * Reads the heads after those of an earlier check, as far as the budget allows.
      *
      * @param cycles the roll files, ascending
-     * @param proven end of the part to judge: later files are still being created, or are left to recovery
+     * @param verified end of the part to judge: later files are still being created, or are left to recovery
      * @param wrong receives descriptions of the faults, by file
      */
-    private Result run(Result from, long changed, int[] cycles, VerifiedEnd proven, Map<String, String> wrong) {
+    private Result run(Result from, long changed, int[] cycles, VerifiedEnd verified, Map<String, String> wrong) {
         CheckedFiles files = new CheckedFiles(folder, Archive.EXCERPT_BYTES_CEILING);
         int[] unread = Arrays.stream(cycles)
-                .filter(cycle -> cycle > from.through && cycle <= proven.cycle())
+                .filter(cycle -> cycle > from.through && cycle <= verified.cycle())
                 .toArray();
         int usable = from.usable;
         int read = 0;
@@ -147,12 +147,12 @@ public final class QuickCheck {
         }
         int newest = cycles.length == 0 ? RollFiles.NONE : cycles[cycles.length - 1];
         // After a kill, the newest file isn't judged here, but it takes its room.
-        long unjudged = newest > proven.cycle() && read == unread.length && budget.take()
+        long unjudged = newest > verified.cycle() && read == unread.length && budget.take()
                 ? files.start(newest).bytes()
                 : 0;
-        if (proven.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, proven.cycle()) < 0) {
-            String held = ": it held events up to " + folder.idText(proven.last());
-            wrong.putIfAbsent(name(proven.cycle()), gone(proven.cycle()) + held);
+        if (verified.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, verified.cycle()) < 0) {
+            String held = ": it held events up to " + folder.idText(verified.last());
+            wrong.putIfAbsent(name(verified.cycle()), gone(verified.cycle()) + held);
         }
         int through = read == 0 ? from.through : unread[read - 1];
         long counted = Arrays.stream(cycles).filter(cycle -> cycle <= through).count() + Long.signum(unjudged);

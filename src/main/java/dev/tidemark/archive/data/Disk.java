@@ -132,8 +132,8 @@ public class Disk {
 
     /** Wraps a failure in an {@link ArchiveException} with the given message. A full disk gets its own kind. */
     public static ArchiveException failed(String what, Throwable cause) {
-        if (cause instanceof ArchiveException told) {
-            return told;
+        if (cause instanceof ArchiveException reported) {
+            return reported;
         }
         ArchiveException.Kind kind = isFull(cause) ? ArchiveException.Kind.DISK_FULL : ArchiveException.Kind.IO;
         String reason = cause.getMessage();

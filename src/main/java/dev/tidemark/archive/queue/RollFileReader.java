@@ -202,8 +202,8 @@ public final class RollFileReader extends ExcerptReader {
      * damage.
      */
     private void throwUnlessDamage(int cycle, Throwable t) {
-        if (t instanceof ArchiveException told) {
-            throw told;
+        if (t instanceof ArchiveException reported) {
+            throw reported;
         }
         if (t instanceof ClosedIllegalStateException) {
             throw new ArchiveException(ArchiveException.Kind.CLOSED, "the archive in " + folder + " is closed", t);

@@ -34,8 +34,8 @@ record Change(
     }
 
     /** An entry that belongs to no stream. */
-    static Change of(EntryHeader head) {
-        return of("", 0, none -> head);
+    static Change of(EntryHeader header) {
+        return of("", 0, none -> header);
     }
 
     static Change ofSummary(Row row, UnaryOperator<Summary> next) {
@@ -57,11 +57,11 @@ record Change(
      * body was written meanwhile.
      */
     static Change ofJoin(Row row, byte[] excerpts, Summary.Parts joined) {
-        Function<@Nullable EntryHeader, @Nullable EntryHeader> unchanged = head -> {
-            Summary.Parts now = head == null || head.kind() != EntryHeader.Kind.STREAM
+        Function<@Nullable EntryHeader, @Nullable EntryHeader> unchanged = header -> {
+            Summary.Parts now = header == null || header.kind() != EntryHeader.Kind.STREAM
                     ? null
-                    : Summary.decode(head.summary()).parts();
-            return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? head : null;
+                    : Summary.decode(header.summary()).parts();
+            return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? header : null;
         };
         byte[] body = blanked(row, excerpts);
         return of(row, unchanged, body, (entry, before) -> before.withBody(entry, body.length, joined));
@@ -69,7 +69,7 @@ record Change(
 
     /** Blanks erased payloads. Every new body passes here, so a compaction also sweeps the queue. */
     private static byte[] blanked(Row row, byte[] excerpts) {
-        Erasure erasure = row.head().erasure();
+        Erasure erasure = row.header().erasure();
         return erasure.isSwept() ? excerpts : Blanking.of(excerpts, erasure);
     }
 
@@ -79,11 +79,11 @@ record Change(
     }
 
     private static Function<@Nullable EntryHeader, @Nullable EntryHeader> living(Row row, UnaryOperator<Summary> next) {
-        return head -> {
-            if (head == null || head.kind() != EntryHeader.Kind.STREAM) {
+        return header -> {
+            if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
                 throw Problem.noStream(new StreamName(row.name));
             }
-            return head.with(next.apply(Summary.decode(head.summary())));
+            return header.with(next.apply(Summary.decode(header.summary())));
         };
     }
 

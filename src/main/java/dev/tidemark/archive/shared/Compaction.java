@@ -191,7 +191,7 @@ final class Compaction {
     private Change again(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
         Summary summary = recent.summary();
         if (summary.parts().newest() == 0) {
-            return Change.of(row.name, row.generation, head -> head);
+            return Change.of(row.name, row.generation, header -> header);
         }
         byte[] body = recent.pieces().length == 0 ? excerpts.get(summary.parts().body()) : null;
         if (body != null && Splice.before(recent.generation(), body) != null) {

@@ -77,20 +77,20 @@ public final class FolderReconciler {
         if (row == null) {
             return folder;
         }
-        EntryHeader head = row.head();
-        StreamRecord young = queue.rows.record(head);
+        EntryHeader header = row.header();
+        StreamRecord young = queue.rows.record(header);
         if (!young.id().equals(folder.id())) {
             if (young.createdMs() > folder.createdMs()) {
                 return folder.tombstone();
             }
-            queue.rows.amend(row, head.tombstone());
+            queue.rows.amend(row, header.tombstone());
             return folder;
         }
         StreamRecord newer = folder.revision() > young.revision() ? folder : young;
         if (folder.revision() < young.revision()) {
             attempt(young, () -> queue.folders.put(young));
         } else if (folder.revision() > young.revision()) {
-            queue.rows.amend(row, head.with(folder));
+            queue.rows.amend(row, header.with(folder));
             queue.upkeep().compactSoon();
         }
         settle(row, newer);
@@ -123,7 +123,8 @@ public final class FolderReconciler {
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
             if (all.totals().lastOrdinal(0) <= folder.lastOrdinal(0)
                     || attempt(
-                            record, () -> queue.folders.write(record, row.head().keyState(), all.bytes()))) {
+                            record,
+                            () -> queue.folders.write(record, row.header().keyState(), all.bytes()))) {
                 queue.moves.becomeDirect(row);
             }
         }
@@ -156,7 +157,7 @@ public final class FolderReconciler {
             if (row.kind() == EntryHeader.Kind.STREAM) {
                 queue.rows.mark(row, Mark.LACKS_TOMBSTONE);
             }
-            queue.rows.amend(row, row.head().tombstone());
+            queue.rows.amend(row, row.header().tombstone());
         }
     }
 
@@ -175,7 +176,7 @@ public final class FolderReconciler {
                             "the folder of {} or its record is missing: readers get a gap for what it lacks", row.id());
                 }
                 try {
-                    StreamRecord record = queue.rows.record(row.head());
+                    StreamRecord record = queue.rows.record(row.header());
                     queue.folders.put(record);
                     added.add(record);
                 } catch (ArchiveException e) {

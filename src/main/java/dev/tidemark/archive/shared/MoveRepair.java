@@ -49,7 +49,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
             Runnable ends = queue.host().beginMove(row.id());
             folder.putAsideAfter(before.count() == 0 ? Position.ZERO : before.last());
             queue.folders.extend(
-                    queue.rows.record(row.head()),
+                    queue.rows.record(row.header()),
                     parts.after(folder.totals(), UnaryOperator.identity())
                             .archive()
                             .bytes());

@@ -176,7 +176,7 @@ public final class Moves {
             resume(row);
         }
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
-        StreamRecord record = queue.rows.record(row.head());
+        StreamRecord record = queue.rows.record(row.header());
         RollRule rule = RollRule.of(RollFiles.of(record.fixed().roll()), id.generation());
         int oldest = folder != null && hasFile
                 ? rule.lastCycleOf(folder.totals().cycle, folder.readableThrough())
@@ -228,8 +228,8 @@ public final class Moves {
 
     private void move(Row row) {
         queue.writer().flush();
-        EntryHeader head = SharedQueue.living(row.head(), row.id());
-        StreamRecord record = queue.rows.record(head);
+        EntryHeader header = SharedQueue.living(row.header(), row.id());
+        StreamRecord record = queue.rows.record(header);
         boolean isFirst = !row.hasFolder();
         if (!isFirst) {
             var unused = queue.folder(row.id()).verify();
@@ -242,7 +242,7 @@ public final class Moves {
         Runnable ends = queue.host().beginMove(row.id());
         if (isFirst) {
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
-            queue.folders.write(record, head.keyState(), unmoved.bytes());
+            queue.folders.write(record, header.keyState(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
         }
@@ -335,14 +335,14 @@ public final class Moves {
     void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
         queue.writer().flush();
         StreamId id = row.id();
-        EntryHeader head = SharedQueue.living(row.head(), id);
-        StreamRecord record = queue.rows.record(head);
+        EntryHeader header = SharedQueue.living(row.header(), id);
+        StreamRecord record = queue.rows.record(header);
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(row.summary());
             Runnable ends = queue.host().beginMove(id);
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
-            queue.folders.write(record, head.keyState(), all);
+            queue.folders.write(record, header.keyState(), all);
             ends.run();
             becomeDirect(row);
             return;
@@ -399,13 +399,13 @@ public final class Moves {
                 ? RollFiles.NONE
                 : RollFiles.of(record.fixed().roll()).cycleOf(first);
         Summary.End known = Summary.End.of(0, firstCycle, first, end, finish == null ? null : finish.reason());
-        Position proven = folder.verifiedThrough().isAfter(last) ? folder.verifiedThrough() : Position.ZERO;
+        Position verified = folder.verifiedThrough().isAfter(last) ? folder.verifiedThrough() : Position.ZERO;
         Base base = Base.at(end, size(id, folder, Summary.EMPTY));
-        writeRow(id, head -> {
-            Summary.Parts old = head == null
+        writeRow(id, header -> {
+            Summary.Parts old = header == null
                     ? Summary.Parts.NONE
-                    : Summary.decode(head.summary()).parts();
-            return EntryHeader.of(record).with(new Summary(old.withBody(0, 0, old), known, base, proven, 0));
+                    : Summary.decode(header.summary()).parts();
+            return EntryHeader.of(record).with(new Summary(old.withBody(0, 0, old), known, base, verified, 0));
         });
         // Closing writes the marker of a clean stop, so that a start after a kill has nothing to fsync.
         folder.close();
@@ -417,13 +417,13 @@ public final class Moves {
     }
 
     /** Writes the entry with which a direct stream becomes young. */
-    private void writeRow(StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> head) {
+    private void writeRow(StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> header) {
         Row old = queue.row(stream);
         // The stream may still have an old row. Keep the upkeep from dropping it before this call ends.
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
         try {
             queue.writer()
-                    .now(Change.of(stream.name().value(), stream.generation().number(), head));
+                    .now(Change.of(stream.name().value(), stream.generation().number(), header));
         } catch (RuntimeException failure) {
             hasFailedEntry = true;
             if (old != null && wasWaiting) {

@@ -56,11 +56,11 @@ final class OutdatedParts {
             return known;
         }
         Found all = new Found(log.written(), new HashMap<>());
-        log.heads(0, all.through, (entry, head, excerpts) -> {
-            Summary.Parts parts = Summary.decode(head.summary()).parts();
+        log.heads(0, all.through, (entry, header, excerpts) -> {
+            Summary.Parts parts = Summary.decode(header.summary()).parts();
             if (parts.body() == entry || parts.newestPiece() == entry) {
                 all.entries
-                        .computeIfAbsent(head.generation(), first -> new ArrayList<>())
+                        .computeIfAbsent(header.generation(), first -> new ArrayList<>())
                         .add(entry);
             }
         });

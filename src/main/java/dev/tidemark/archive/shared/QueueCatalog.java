@@ -79,7 +79,7 @@ public final class QueueCatalog implements YoungStreams {
     /** The saved state of an adopted stream's key, as text; empty if there is none. */
     public String keyState(StreamId stream) {
         Row row = queue.row(stream);
-        return row == null ? "" : row.head().keyState();
+        return row == null ? "" : row.header().keyState();
     }
 
     /** The position up to which the folder of a young stream has events for certain; null if there is no folder. */
@@ -153,7 +153,7 @@ public final class QueueCatalog implements YoungStreams {
         return rows.streams().stream()
                 .filter(row -> row.isYoung() && wanted.test(row))
                 .sorted(Comparator.comparing(row -> row.name))
-                .map(row -> rows.record(row.head()))
+                .map(row -> rows.record(row.header()))
                 .toList();
     }
 
@@ -161,7 +161,7 @@ public final class QueueCatalog implements YoungStreams {
     public List<StreamRecord> tombstones() {
         return rows.tombstones().stream()
                 .filter(row -> !row.is(Mark.ENDED_IN_FOLDER))
-                .map(row -> rows.record(row.head()))
+                .map(row -> rows.record(row.header()))
                 .toList();
     }
 

@@ -58,7 +58,7 @@ public final class QueueCatchUp {
                 } else if (row.kind() == EntryHeader.Kind.STREAM && deleted) {
                     writes.add(queue.changes().bury(record.id()));
                 } else if (row.kind() == EntryHeader.Kind.STREAM
-                        && record.revision() > queue.rows.record(row.head()).revision()) {
+                        && record.revision() > queue.rows.record(row.header()).revision()) {
                     writes.add(queue.changes().replace(record));
                 }
             }
@@ -77,11 +77,11 @@ public final class QueueCatchUp {
             List<CompletableFuture<Void>> writes,
             List<StreamRecord> folders) {
         Row other = queue.rows.find(record.id().name().value());
-        if (record.deleted() || (other != null && other.head().timeMs() > record.createdMs())) {
+        if (record.deleted() || (other != null && other.header().timeMs() > record.createdMs())) {
             folders.add(record.deleted() ? record : record.tombstone());
         } else if (queue.takes(record, defaults.givingWayTo(record.settings()))) {
             if (other != null) {
-                writes.add(queue.changes().bury(other.head().id()));
+                writes.add(queue.changes().bury(other.header().id()));
             }
             writes.add(queue.changes().create(record));
         } else {

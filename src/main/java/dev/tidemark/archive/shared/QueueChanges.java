@@ -28,11 +28,12 @@ public final class QueueChanges {
     }
 
     public CompletableFuture<Void> replace(StreamRecord record) {
-        return change(record.id(), head -> SharedQueue.living(head, record.id()).with(record));
+        return change(
+                record.id(), header -> SharedQueue.living(header, record.id()).with(record));
     }
 
     public CompletableFuture<Void> storeKeyState(StreamId stream, String note) {
-        return change(stream, head -> SharedQueue.living(head, stream).withKeyState(note));
+        return change(stream, header -> SharedQueue.living(header, stream).withKeyState(note));
     }
 
     /** Makes the next fold of a young stream verify its folder, whose files have changed unexpectedly. */
@@ -87,7 +88,7 @@ public final class QueueChanges {
 
     /** Deletes a stream. Its tombstone stays until {@link #remove}. */
     public CompletableFuture<Void> bury(StreamId stream) {
-        return change(stream, head -> head == null ? null : head.tombstone());
+        return change(stream, header -> header == null ? null : header.tombstone());
     }
 
     /**
@@ -113,7 +114,7 @@ public final class QueueChanges {
                     .now(Change.of(
                             stream.name().value(),
                             stream.generation().number(),
-                            head -> head == null ? null : head.gone(queue.wallMs())));
+                            header -> header == null ? null : header.gone(queue.wallMs())));
         }
     }
 
@@ -126,7 +127,8 @@ public final class QueueChanges {
         if (row != null
                 && row.is(Mark.ENDED_IN_FOLDER)
                 && (row.kind() == EntryHeader.Kind.STREAM || row.is(Mark.LACKS_TOMBSTONE))) {
-            queue.writer().now(Change.of(row.name, row.generation, head -> head == null ? null : head.tombstone()));
+            queue.writer()
+                    .now(Change.of(row.name, row.generation, header -> header == null ? null : header.tombstone()));
             rows.unmark(row, Mark.LACKS_TOMBSTONE);
         }
     }
@@ -146,7 +148,7 @@ public final class QueueChanges {
     public CompletableFuture<Void> remove(StreamId stream) {
         return queue.row(stream) == null
                 ? CompletableFuture.completedFuture(null)
-                : change(stream, head -> head == null ? null : head.gone(queue.wallMs()));
+                : change(stream, header -> header == null ? null : header.gone(queue.wallMs()));
     }
 
     private CompletableFuture<Void> change(

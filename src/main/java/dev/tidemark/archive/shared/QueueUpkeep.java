@@ -166,11 +166,13 @@ public final class QueueUpkeep {
         moved.removeIf(row -> row.kind() != EntryHeader.Kind.STREAM);
         queue.writer()
                 .first(moved.stream()
-                        .filter(row -> !copied.apply(row.head().id())
+                        .filter(row -> !copied.apply(row.header().id())
                                 .isBefore(row.summary().last()))
                         .sorted(Comparator.comparingLong(row -> row.generation))
                         .map(row -> Change.of(
-                                row.name, row.generation, head -> head == null ? null : head.gone(wallMs.getAsLong())))
+                                row.name,
+                                row.generation,
+                                header -> header == null ? null : header.gone(wallMs.getAsLong())))
                         .toList());
     }
 

@@ -19,11 +19,11 @@ final class Row {
     /** The time at which the stream is due in the timer queue of {@link Rows}. Guarded by that queue. */
     long dueMs = Long.MAX_VALUE;
 
-    Row(EntryHeader head) {
-        name = head.name();
-        generation = head.generation();
-        createdMs = head.timeMs();
-        state = RowState.before(head);
+    Row(EntryHeader header) {
+        name = header.name();
+        generation = header.generation();
+        createdMs = header.timeMs();
+        state = RowState.before(header);
     }
 
     /** Applies a change. Changes run one at a time, so that none overwrites another. They must do no I/O. */
@@ -39,7 +39,7 @@ final class Row {
         return new StreamId(new StreamName(name), new Generation(generation));
     }
 
-    EntryHeader head() {
+    EntryHeader header() {
         return head(state);
     }
 

@@ -151,19 +151,19 @@ record RowState(
      * @param next the head's summary
      * @param interned the head's attributes, as one object for all rows that have them
      */
-    RowState withEntry(long number, EntryHeader head, Summary next, String interned, long copiedThrough) {
+    RowState withEntry(long number, EntryHeader header, Summary next, String interned, long copiedThrough) {
         Position copied = copiedBefore;
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
             copied = before.isBefore(next.last()) ? before : Position.MAX;
         }
-        boolean isBuried = head.kind() == EntryHeader.Kind.TOMBSTONE;
+        boolean isBuried = header.kind() == EntryHeader.Kind.TOMBSTONE;
         return new RowState(
                 number,
                 interned,
-                head.keyState().isEmpty() ? "" : head.keyState(),
-                head.lifeFromMs(),
-                head.summary(),
+                header.keyState().isEmpty() ? "" : header.keyState(),
+                header.lifeFromMs(),
+                header.summary(),
                 isBuried ? NO_PIECES : piecesOf(next.parts()),
                 watermark,
                 copied,

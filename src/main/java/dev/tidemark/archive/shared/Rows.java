@@ -73,12 +73,12 @@ final class Rows {
     /** The newest unreadable entry whose stream is unknown; 0 if there is none. */
     long doubtedThrough;
 
-    void apply(long entry, EntryHeader head) {
-        switch (head.kind()) {
-            case STREAM, TOMBSTONE -> put(entry, head);
+    void apply(long entry, EntryHeader header) {
+        switch (header.kind()) {
+            case STREAM, TOMBSTONE -> put(entry, header);
             case GONE -> {
-                remove(find(head.name(), head.generation()));
-                removedMs = Math.min(removedMs, head.timeMs());
+                remove(find(header.name(), header.generation()));
+                removedMs = Math.min(removedMs, header.timeMs());
                 awaitedThrough = entry;
             }
             case DOUBT -> doubtedThrough = Math.max(doubtedThrough, entry);
@@ -86,13 +86,13 @@ final class Rows {
         }
     }
 
-    private void put(long entry, EntryHeader head) {
-        Row known = find(head.name(), head.generation());
-        Row row = known == null ? new Row(head) : known;
-        EntryHeader before = known == null ? null : known.head();
-        long weight = head.weight();
+    private void put(long entry, EntryHeader header) {
+        Row known = find(header.name(), header.generation());
+        Row row = known == null ? new Row(header) : known;
+        EntryHeader before = known == null ? null : known.header();
+        long weight = header.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
-        Summary summary = Summary.decode(head.summary());
+        Summary summary = Summary.decode(header.summary());
         Summary old = row.summary();
         Summary.Parts parts = summary.parts();
         // A piece counts as outdated at once, so that a join comes when the pieces outweigh the bodies.
@@ -106,18 +106,18 @@ final class Rows {
             wholeEntries = 0;
             awaitedThrough = entry;
         }
-        if (before == null || !before.hasRecordOf(head)) {
+        if (before == null || !before.hasRecordOf(header)) {
             awaitedThrough = entry;
-            hasBuried |= head.kind() == EntryHeader.Kind.TOMBSTONE;
+            hasBuried |= header.kind() == EntryHeader.Kind.TOMBSTONE;
         }
-        if (!lastAttributes.equals(head.attributes())) {
-            lastAttributes = head.attributes().intern();
+        if (!lastAttributes.equals(header.attributes())) {
+            lastAttributes = header.attributes().intern();
         }
         withPieces -= row.state().hasPieces() ? 1 : 0;
-        row.change(now -> now.withEntry(entry, head, summary, lastAttributes, copiedThrough));
+        row.change(now -> now.withEntry(entry, header, summary, lastAttributes, copiedThrough));
         withPieces += row.state().hasPieces() ? 1 : 0;
         folderBytes.addAndGet(summary.folderBytes() - folderBefore);
-        if (head.kind() == EntryHeader.Kind.TOMBSTONE) {
+        if (header.kind() == EntryHeader.Kind.TOMBSTONE) {
             tombstones.put(row.generation, row);
             byName.remove(row);
         } else if (known == null) {
@@ -128,7 +128,7 @@ final class Rows {
 
     private void remove(@Nullable Row row) {
         if (row != null) {
-            liveBytes -= row.head().weight();
+            liveBytes -= row.header().weight();
             folderBytes.addAndGet(-row.summary().folderBytes());
             withPieces -= row.state().hasPieces() ? 1 : 0;
             mark(row, Mark.GONE);
@@ -138,8 +138,8 @@ final class Rows {
     }
 
     /** Replaces a row's head in memory only. The files get the change later. Must precede any use of the streams. */
-    void amend(Row row, EntryHeader head) {
-        apply(row.state().entry(), head);
+    void amend(Row row, EntryHeader header) {
+        apply(row.state().entry(), header);
     }
 
     /**
@@ -203,11 +203,11 @@ final class Rows {
         return tombstones.values();
     }
 
-    StreamRecord record(EntryHeader head) {
+    StreamRecord record(EntryHeader header) {
         if (parsed.size() > PARSED_MAX) {
             parsed.clear();
         }
-        return head.record(parsed.computeIfAbsent(head.attributes(), text -> RecordText.of(head.id(), 0, text)));
+        return header.record(parsed.computeIfAbsent(header.attributes(), text -> RecordText.of(header.id(), 0, text)));
     }
 
     void dueAt(Row row, long atMs) {

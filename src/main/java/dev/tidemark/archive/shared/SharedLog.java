@@ -60,7 +60,7 @@ final class SharedLog {
     /** Receives entries in order. */
     interface EntryHandler {
         /** @param excerpts the rest of the entry; valid during the call */
-        void take(long entry, EntryHeader head, ByteBuffer excerpts);
+        void take(long entry, EntryHeader header, ByteBuffer excerpts);
     }
 
     private final Generation generation;
@@ -204,9 +204,9 @@ final class SharedLog {
         }
         long after = Math.max(last - COMPARED_ENTRIES, Math.max(pruned(entries), pruned(index)));
         NavigableMap<Long, EntryHeader> here = new TreeMap<>();
-        heads(after, last, (entry, head, excerpts) -> here.put(entry, head));
+        heads(after, last, (entry, header, excerpts) -> here.put(entry, header));
         Map<Long, EntryHeader> there = new HashMap<>();
-        readCopy(after, last, (entry, head, excerpts) -> there.put(entry, head), (from, through) -> {});
+        readCopy(after, last, (entry, header, excerpts) -> there.put(entry, header), (from, through) -> {});
         return there.entrySet().stream().allMatch(copied -> {
             Map.Entry<Long, EntryHeader> own = here.ceilingEntry(copied.getKey());
             return own != null
@@ -231,20 +231,20 @@ final class SharedLog {
     }
 
     private EntryHandler recordingUse(EntryHandler to) {
-        return (entry, head, excerpts) -> {
+        return (entry, header, excerpts) -> {
             usedCopy.set(true);
-            to.take(entry, head, excerpts);
+            to.take(entry, header, excerpts);
         };
     }
 
-    private void readCopy(long after, long through, EntryHandler to, HoleHandler lack) {
+    private void readCopy(long after, long through, EntryHandler to, HoleHandler onHole) {
         QueueCopy uploaded = copy;
         if (uploaded == null) {
-            lack.between(after, through);
+            onHole.between(after, through);
             return;
         }
         for (long done = after; done < through; ) {
-            done = deliver(uploaded.read(at(done), at(through), PAGE_ENTRIES, PAGE_BYTES), done, through, to, lack);
+            done = deliver(uploaded.read(at(done), at(through), PAGE_ENTRIES, PAGE_BYTES), done, through, to, onHole);
         }
     }
 
@@ -253,19 +253,19 @@ final class SharedLog {
         void between(long after, long through);
     }
 
-    private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler lack) {
+    private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler onHole) {
         for (Gap removed : from.removed()) {
             long last = Math.min(through, removed.to().ms());
             if (last > after) {
                 if (removed.reason() != Gap.Reason.EXPIRED) {
-                    lack.between(after, last);
+                    onHole.between(after, last);
                 }
                 return last;
             }
         }
         long limit = Math.min(through, from.readableThrough().ms());
         if (limit <= after) {
-            lack.between(after, through);
+            onHole.between(after, through);
             return through;
         }
         List<PayloadRead.Payload> plain = from instanceof ArchiveCopy.Source files
@@ -273,24 +273,24 @@ final class SharedLog {
                 : List.of();
         long done = after;
         for (PayloadRead.Payload entry : plain) {
-            deliver(done, entry.id().ms(), entry.bytes(), to, lack);
+            deliver(done, entry.id().ms(), entry.bytes(), to, onHole);
             done = entry.id().ms();
         }
         return done > after
                 ? done
-                : deliver(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, lack);
+                : deliver(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, onHole);
     }
 
-    private static void deliver(long before, long entry, ByteBuffer bytes, EntryHandler to, HoleHandler lack) {
-        EntryHeader head = EntryHeader.read(bytes);
-        if (head == null) {
-            lack.between(before, entry);
+    private static void deliver(long before, long entry, ByteBuffer bytes, EntryHandler to, HoleHandler onHole) {
+        EntryHeader header = EntryHeader.read(bytes);
+        if (header == null) {
+            onHole.between(before, entry);
         } else {
-            to.take(entry, head, bytes);
+            to.take(entry, header, bytes);
         }
     }
 
-    private static long deliver(ArchivePage page, long after, long limit, EntryHandler to, HoleHandler lack) {
+    private static long deliver(ArchivePage page, long after, long limit, EntryHandler to, HoleHandler onHole) {
         Chunk events = page.events();
         Deque<Gap> gaps = new ArrayDeque<>(page.gaps());
         long done = after;
@@ -299,13 +299,13 @@ final class SharedLog {
             while (!gaps.isEmpty() && gaps.getFirst().to().ms() < next) {
                 long last = gaps.removeFirst().to().ms();
                 if (last > done) {
-                    lack.between(done, last);
+                    onHole.between(done, last);
                     done = last;
                 }
             }
             if (i < events.count()) {
                 ByteBuffer entry = ByteBuffer.wrap(events.slab(), events.payloadStart(i), events.payloadLength(i));
-                deliver(done, next, entry, to, lack);
+                deliver(done, next, entry, to, onHole);
                 done = next;
             }
         }
@@ -337,7 +337,7 @@ final class SharedLog {
                 readCopy(
                         entry - 1,
                         entry,
-                        recordingUse((same, head, excerpts) -> found.put(entry, rest(excerpts))),
+                        recordingUse((same, header, excerpts) -> found.put(entry, rest(excerpts))),
                         (from, last) -> {});
             }
         }
@@ -454,22 +454,22 @@ final class SharedLog {
      */
     boolean extendIndex() {
         long done = index.verify().ms();
-        List<Map.Entry<Long, EntryHeader>> heads = new ArrayList<>();
-        while (heads.isEmpty() && done < end()) {
-            done = read(done, end(), (entry, head, excerpts) -> heads.add(Map.entry(entry, head)));
+        List<Map.Entry<Long, EntryHeader>> headers = new ArrayList<>();
+        while (headers.isEmpty() && done < end()) {
+            done = read(done, end(), (entry, header, excerpts) -> headers.add(Map.entry(entry, header)));
         }
-        if (heads.isEmpty()) {
+        if (headers.isEmpty()) {
             return true;
         }
-        long fileEnd = index.sliceEnd(at(heads.get(0).getKey())).ms();
-        heads.removeIf(head -> head.getKey() > fileEnd);
+        long fileEnd = index.sliceEnd(at(headers.get(0).getKey())).ms();
+        headers.removeIf(header -> header.getKey() > fileEnd);
         long ordinal = index.lastOrdinal(0);
         ChunkBuilder events = new ChunkBuilder(generation, 0);
-        for (Map.Entry<Long, EntryHeader> head : heads) {
-            add(events, head.getKey(), ++ordinal, head.getValue().entry(NO_EXCERPTS));
+        for (Map.Entry<Long, EntryHeader> header : headers) {
+            add(events, header.getKey(), ++ordinal, header.getValue().entry(NO_EXCERPTS));
         }
         force(index, events);
-        return heads.stream().noneMatch(head -> head.getValue().kind() == EntryHeader.Kind.DOUBT);
+        return headers.stream().noneMatch(header -> header.getValue().kind() == EntryHeader.Kind.DOUBT);
     }
 
     /** The files that were put aside as damaged. */

@@ -98,9 +98,9 @@ public final class SharedQueue {
      * @param idsBelowMs earlier processes assigned no id at or after this time; ids may be ahead of the clock
      */
     public void load(long idsBelowMs) {
-        log().load((entry, head, excerpts) -> {
-            if (head.name().isEmpty() || options.isOurs().test(new StreamName(head.name()))) {
-                rows.apply(entry, head);
+        log().load((entry, header, excerpts) -> {
+            if (header.name().isEmpty() || options.isOurs().test(new StreamName(header.name()))) {
+                rows.apply(entry, header);
             } else {
                 upkeep.compactSoon();
             }
@@ -283,11 +283,11 @@ public final class SharedQueue {
         return log == null ? folder : new YoungArchive(this, stream, folder);
     }
 
-    static EntryHeader living(@Nullable EntryHeader head, StreamId stream) {
-        if (head == null || head.kind() != EntryHeader.Kind.STREAM) {
+    static EntryHeader living(@Nullable EntryHeader header, StreamId stream) {
+        if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
             throw deleted(stream);
         }
-        return head;
+        return header;
     }
 
     /**

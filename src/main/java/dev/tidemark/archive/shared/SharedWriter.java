@@ -196,14 +196,14 @@ final class SharedWriter {
         try {
             long leftBytes =
                     log.freeBytes() - round.stream().mapToLong(Change::bytes).sum();
-            List<EntryHeader> heads = new ArrayList<>();
+            List<EntryHeader> headers = new ArrayList<>();
             List<Change> bodies = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
             for (Change change : round) {
-                stage(ifThereIsRoom(change, isUpkeep, leftBytes), heads, bodies, newest);
+                stage(ifThereIsRoom(change, isUpkeep, leftBytes), headers, bodies, newest);
             }
-            if (!heads.isEmpty()) {
-                write(heads, bodies);
+            if (!headers.isEmpty()) {
+                write(headers, bodies);
             }
             round.forEach(change -> change.done().complete(null));
         } catch (RuntimeException | Error failure) {
@@ -240,10 +240,10 @@ final class SharedWriter {
     }
 
     /** Applies a change to its stream's entry in this round. A round has one entry for each stream. */
-    private void stage(Change change, List<EntryHeader> heads, List<Change> bodies, Map<Long, Integer> newest) {
+    private void stage(Change change, List<EntryHeader> headers, List<Change> bodies, Map<Long, Integer> newest) {
         Integer staged = newest.get(change.generation());
         Row row = staged == null ? rows.find(change.name(), change.generation()) : null;
-        EntryHeader before = staged != null ? heads.get(staged) : row == null ? null : row.head();
+        EntryHeader before = staged != null ? headers.get(staged) : row == null ? null : row.header();
         EntryHeader next;
         try {
             next = change.next().apply(before == null || before.kind() == EntryHeader.Kind.GONE ? null : before);
@@ -252,33 +252,34 @@ final class SharedWriter {
             return;
         }
         if (next != null && staged == null) {
-            newest.put(change.generation(), heads.size());
-            heads.add(next);
+            newest.put(change.generation(), headers.size());
+            headers.add(next);
             bodies.add(change);
         } else if (next != null && staged != null) {
-            heads.set(staged, next);
+            headers.set(staged, next);
             if (change.excerpts() != null || next.kind() != EntryHeader.Kind.STREAM) {
                 bodies.set(staged, change);
             }
         }
     }
 
-    private void write(List<EntryHeader> heads, List<Change> bodies) {
-        long first = log.take(heads.size());
+    private void write(List<EntryHeader> headers, List<Change> bodies) {
+        long first = log.take(headers.size());
         List<byte[]> entries = new ArrayList<>();
-        for (int i = 0; i < heads.size(); i++) {
+        for (int i = 0; i < headers.size(); i++) {
             byte[] body = bodies.get(i).excerpts();
             if (body != null) {
-                Summary summary = Summary.decode(heads.get(i).summary());
-                heads.set(
+                Summary summary = Summary.decode(headers.get(i).summary());
+                headers.set(
                         i,
-                        heads.get(i).with(summary.with(bodies.get(i).placement().in(first + i, summary.parts()))));
+                        headers.get(i)
+                                .with(summary.with(bodies.get(i).placement().in(first + i, summary.parts()))));
             }
-            entries.add(heads.get(i).entry(body == null ? NO_EXCERPTS : body));
+            entries.add(headers.get(i).entry(body == null ? NO_EXCERPTS : body));
         }
         log.write(first, entries);
-        for (int i = 0; i < heads.size(); i++) {
-            rows.apply(first + i, heads.get(i));
+        for (int i = 0; i < headers.size(); i++) {
+            rows.apply(first + i, headers.get(i));
         }
     }
 }

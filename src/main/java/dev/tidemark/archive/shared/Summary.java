@@ -181,8 +181,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
      * because nothing follows a finish.
      */
     Summary doubted(Position through) {
-        Position proven = Position.max(Position.max(through, end.last.next()), verifiedThrough);
-        return end.finish != null ? this : new Summary(parts, end, base, proven, verifiedOrdinal);
+        Position verified = Position.max(Position.max(through, end.last.next()), verifiedThrough);
+        return end.finish != null ? this : new Summary(parts, end, base, verified, verifiedOrdinal);
     }
 
     /** True unless events after the last one may be lost. A folder has no way to record such a suspicion. */
@@ -200,7 +200,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
         // Keep the end of a loss in the summary, in case the excerpt that records it is damaged later.
-        Position proven = Position.max(verifiedThrough, lostThrough);
+        Position verified = Position.max(verifiedThrough, lostThrough);
         return new Summary(
                 parts,
                 End.of(
@@ -210,7 +210,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                         totals,
                         finished == null ? end.finish : finished),
                 base,
-                proven.isAfter(totals.last) ? proven : Position.ZERO,
+                verified.isAfter(totals.last) ? verified : Position.ZERO,
                 totals.lastOrdinal(0) >= verifiedOrdinal ? 0 : verifiedOrdinal);
     }
 

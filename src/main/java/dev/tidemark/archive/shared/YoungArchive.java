@@ -162,7 +162,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         RollRule known = rule;
         if (known == null) {
             known = RollRule.of(
-                    RollFiles.of(queue.rows.record(row.head()).fixed().roll()), id.generation());
+                    RollFiles.of(queue.rows.record(row.header()).fixed().roll()), id.generation());
             rule = known;
         }
         return known;
@@ -178,7 +178,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @Override
     public StreamRecord record() throws IOException {
         Seen now = seen();
-        return now == null ? ((ArchiveCopy.Source) folder()).record() : queue.rows.record(now.row.head());
+        return now == null ? ((ArchiveCopy.Source) folder()).record() : queue.rows.record(now.row.header());
     }
 
     @Override

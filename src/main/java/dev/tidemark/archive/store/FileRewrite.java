@@ -62,8 +62,8 @@ final class FileRewrite {
      * Rewrites the file that ends at {@code to} with the output of a {@link FileRepair}. Returns false if the file
      * stays unchanged.
      */
-    boolean rewriteRepaired(FileRepair mending, ArchiveTotals to) throws IOException {
-        return rewrite(to, mending::run, () -> false);
+    boolean rewriteRepaired(FileRepair repair, ArchiveTotals to) throws IOException {
+        return rewrite(to, repair::run, () -> false);
     }
 
     private interface Content {

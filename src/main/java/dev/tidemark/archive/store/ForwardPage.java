@@ -194,12 +194,12 @@ public final class ForwardPage {
         Gap loss = losses.apply(excerpt);
         boolean among = excerpt.compareKey(loss.from()) > 0;
         Position end = Position.max(loss.to(), excerpt.key());
-        Optional<Gap> told = among ? Optional.of(loss) : loss.within(after, limit);
+        Optional<Gap> reported = among ? Optional.of(loss) : loss.within(after, limit);
         boolean isPassed = !among || (end.isAfter(after) && !end.isAfter(limit));
         // A loss between two ids without room for others belongs to the page with the next event.
         boolean isBelow = !end.isAfter(seen) && loss.from().isBefore(loss.to());
-        if (told.isPresent() && isPassed && (isBelow || hasRoom())) {
-            gaps.add(told.get());
+        if (reported.isPresent() && isPassed && (isBelow || hasRoom())) {
+            gaps.add(reported.get());
         }
     }
 

@@ -668,10 +668,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             ArchiveTotals end = view.end().copy();
             boolean mended;
             try (ReaderLease lease = files.lease()) {
-                FileRepair mending =
+                FileRepair repair =
                         new FileRepair(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
                 mended = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
-                        .rewriteRepaired(mending, end);
+                        .rewriteRepaired(repair, end);
             } catch (IOException e) {
                 // The file may already be replaced. The next verification of the end finds that out.
                 files.retire();

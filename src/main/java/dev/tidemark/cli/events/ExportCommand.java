@@ -130,8 +130,8 @@ public final class ExportCommand extends StreamCommand {
 
     private JsonFields get(TidemarkClient client, Map<String, String> query, String name, String below) {
         for (int tries = 1; ; tries++) {
-            try (InputStream answer = client.call("GET", query, "streams", name, below)) {
-                return JsonFields.of(answer.readAllBytes());
+            try (InputStream response = client.call("GET", query, "streams", name, below)) {
+                return JsonFields.of(response.readAllBytes());
             } catch (IOException | JsonFields.Malformed e) {
                 if (tries == PAGE_TRIES) {
                     throw CommandFailure.notReachable(
@@ -194,7 +194,8 @@ public final class ExportCommand extends StreamCommand {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
-        // Use Base64: white space around the value or between its lines would get lost, and an import would mistake a lookalike for a blank or a notice.
+        // Use Base64: white space around the value or between its lines would get lost, and an import would mistake a
+        // lookalike for a blank or a notice.
         if (!fields.has("content_type")) {
             members.add("\"content_type\":\"application/json\"");
         }

@@ -22,11 +22,11 @@ record NewestMatches(String stream, int n, View view, String filter) {
      * Searches until it has {@code n} matches, or the stream's start. The result's cursor is the stream's end when the search began. The result has a {@code
      * next} only if the matches are too large to hold.
      *
-     * @param answered runs when the server has responded for the first time
+     * @param responded runs when the server has responded for the first time
      */
-    Matches find(TidemarkClient client, Runnable answered) {
+    Matches find(TidemarkClient client, Runnable responded) {
         Matches newest = client.search(stream, n, view, filter);
-        answered.run();
+        responded.run();
         String next = newest.tail().next();
         return next == null ? newest : withOlder(client, newest, next);
     }

@@ -40,14 +40,14 @@ final class FileMatching {
     FileMatching(Progress progress, Listing listing) throws IOException {
         this.progress = progress;
         this.listing = listing;
-        LogPosition place = progress.current();
+        LogPosition position = progress.current();
         List<LogFile> recent = new ArrayList<>();
         for (LogFile file : listing.rotated()) {
             if (isStranger(file)) {
                 strangers.add(file);
             } else if (file.modifiedUs() >= progress.sinceUs()
-                    || file.inode() == place.inode()
-                    || isOldProof(place, file)) {
+                    || file.inode() == position.inode()
+                    || isOldProof(position, file)) {
                 recent.add(file);
             }
         }
@@ -56,15 +56,15 @@ final class FileMatching {
         findEarlier((left, file) ->
                 file.inode() == left.inode() && file.modifiedUs() == left.modifiedUs() && left.fits(file));
         findEarlier((left, file) -> file.modifiedUs() == left.modifiedUs() && left.fits(file));
-        findEarlier((left, file) -> left.offset() > place.offset() && isChangedInto(left, file, recent));
-        current = findCurrent(place);
+        findEarlier((left, file) -> left.offset() > position.offset() && isChangedInto(left, file, recent));
+        current = findCurrent(position);
         rest.remove(current);
         findEarlier((left, file) -> isChangedInto(left, file, recent));
     }
 
     @FunctionalInterface
     private interface Evidence {
-        boolean holds(LogPosition place, LogFile file) throws IOException;
+        boolean holds(LogPosition position, LogFile file) throws IOException;
     }
 
     /** The file of the current position; null if it is gone. */
@@ -95,10 +95,10 @@ final class FileMatching {
      * True if an older file holds the position of a state file that has nothing else, and so doesn't say when its file began. The file must have the same time,
      * or enough matching bytes.
      */
-    private static boolean isOldProof(LogPosition place, LogFile file) throws IOException {
-        boolean isProof = file.modifiedUs() == place.modifiedUs()
-                || (place.offset() > PROOF_BYTES && !(file instanceof GzipLogFile));
-        return place.head().isEmpty() && place.offset() > 0 && isProof && place.isIn(file);
+    private static boolean isOldProof(LogPosition position, LogFile file) throws IOException {
+        boolean isProof = file.modifiedUs() == position.modifiedUs()
+                || (position.offset() > PROOF_BYTES && !(file instanceof GzipLogFile));
+        return position.head().isEmpty() && position.offset() > 0 && isProof && position.isIn(file);
     }
 
     /** True if the file of an earlier position was written to or compressed again. Bytes that other files have too aren't evidence of that. */
@@ -108,14 +108,14 @@ final class FileMatching {
         }
         LogFile live = listing.live();
         return (live == null || !left.isIn(live))
-                && first(recent, left, (place, other) -> !other.equals(file) && place.isIn(other)) == null;
+                && first(recent, left, (position, other) -> !other.equals(file) && position.isIn(other)) == null;
     }
 
-    private void findEarlier(Evidence proof) throws IOException {
+    private void findEarlier(Evidence evidence) throws IOException {
         for (int i = 0; i < progress.earlier().size(); i++) {
             LogFile file = earlier.containsKey(i)
                     ? null
-                    : first(rest, progress.earlier().get(i), proof);
+                    : first(rest, progress.earlier().get(i), evidence);
             if (file != null) {
                 earlier.put(i, file);
                 rest.remove(file);
@@ -123,48 +123,48 @@ final class FileMatching {
         }
     }
 
-    private @Nullable LogFile findCurrent(LogPosition place) throws IOException {
+    private @Nullable LogFile findCurrent(LogPosition position) throws IOException {
         LogFile live = listing.live();
-        boolean inLive = live != null && place.isIn(live);
-        boolean stayed = inLive && live != null && live.inode() == place.inode();
+        boolean inLive = live != null && position.isIn(live);
+        boolean stayed = inLive && live != null && live.inode() == position.inode();
         // At a file's beginning, no bytes distinguish app-20261224.log from a neighbour.
         boolean mayBeDated =
-                place.offset() > 0 || (!stayed && progress.rotatedName().isEmpty());
+                position.offset() > 0 || (!stayed && progress.rotatedName().isEmpty());
         List<LogFile> usual = rest.stream()
                 .filter(file -> isOfKnownKind(file) || (mayBeDated && listing.isDated(file)))
                 .toList();
         LogFile file =
-                first(usual, place, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
+                first(usual, position, (known, other) -> known.isIn(other) && !(stayed && listing.isCopyOfLive(other)));
         if (stayed && file == null) {
-            copy = first(usual, place, LogPosition::isIn);
+            copy = first(usual, position, LogPosition::isIn);
             return live;
         }
         if (file == null) {
-            file = first(rest, place, (known, other) -> other.inode() == known.inode() && known.isIn(other));
+            file = first(rest, position, (known, other) -> other.inode() == known.inode() && known.isIn(other));
         }
-        if (file == null && place.offset() > 0) {
-            file = first(rest, place, LogPosition::isIn);
+        if (file == null && position.offset() > 0) {
+            file = first(rest, position, LogPosition::isIn);
         }
         if (file != null) {
-            return original(file, usual, place);
+            return original(file, usual, position);
         }
         if (!inLive) {
-            file = shortCopy(usual, place);
+            file = shortCopy(usual, position);
         }
-        if (file == null && !inLive && !place.head().isEmpty()) {
-            file = shortCopy(rest, place);
+        if (file == null && !inLive && !position.head().isEmpty()) {
+            file = shortCopy(rest, position);
         }
         return file == null && inLive ? live : file;
     }
 
     /** Returns the original if {@code holder} is a copy after which no truncation came. Usually {@code holder} isn't a copy, and is returned itself. */
-    private LogFile original(LogFile holder, List<LogFile> usual, LogPosition place) throws IOException {
+    private LogFile original(LogFile holder, List<LogFile> usual, LogPosition position) throws IOException {
         LogFile file = holder;
-        if (place.offset() > 0 && file.inode() == place.inode()) {
+        if (position.offset() > 0 && file.inode() == position.inode()) {
             return file;
         }
         List<LogFile> others = new ArrayList<>(usual.subList(usual.indexOf(holder) + 1, usual.size()));
-        if (place.offset() == 0 && listing.live() != null) {
+        if (position.offset() == 0 && listing.live() != null) {
             others.add(listing.live());
         }
         for (LogFile other : others) {
@@ -179,14 +179,14 @@ final class FileMatching {
      * Finds the copy that ends before the position: the last one that was made before the position was reached. A newer file counts only if no later part of
      * the log comes before it, because a short file may just begin with the same lines.
      */
-    private @Nullable LogFile shortCopy(List<LogFile> files, LogPosition place) throws IOException {
+    private @Nullable LogFile shortCopy(List<LogFile> files, LogPosition position) throws IOException {
         LogFile copy = null;
         boolean isBehindLaterPart = false;
         for (LogFile file : files) {
-            boolean isNewer = file.modifiedUs() > place.modifiedUs();
-            boolean isOlder = file.modifiedUs() < place.modifiedUs();
+            boolean isNewer = file.modifiedUs() > position.modifiedUs();
+            boolean isOlder = file.modifiedUs() < position.modifiedUs();
             boolean mayBe = copy == null ? !(isNewer && isBehindLaterPart) : isOlder;
-            if (mayBe && place.isAfterEndOf(file) && (isOlder || !mayBeHalfCopied(file))) {
+            if (mayBe && position.isAfterEndOf(file) && (isOlder || !mayBeHalfCopied(file))) {
                 copy = file;
             }
             isBehindLaterPart |= isNewer && isOfKnownKind(file);
@@ -194,9 +194,10 @@ final class FileMatching {
         return copy;
     }
 
-    private static @Nullable LogFile first(List<LogFile> files, LogPosition place, Evidence proof) throws IOException {
+    private static @Nullable LogFile first(List<LogFile> files, LogPosition position, Evidence evidence)
+            throws IOException {
         for (LogFile file : files) {
-            if (proof.holds(place, file)) {
+            if (evidence.holds(position, file)) {
                 return file;
             }
         }

@@ -78,16 +78,17 @@ public class FollowState implements Closeable {
         }
     }
 
-    private static String members(LogPosition place) {
-        return "\"inode\":" + place.inode() + ",\"offset\":" + place.offset() + ",\"mark\":" + place.mark()
-                + ",\"modified_us\":" + place.modifiedUs() + (place.start() == 0 ? "" : ",\"start\":" + place.start())
-                + ",\"head\":\"" + place.head() + "\""
-                + (place.encoding() == TextEncoding.UTF_8 ? "" : ",\"encoding\":\"" + place.encoding() + "\"");
+    private static String members(LogPosition position) {
+        return "\"inode\":" + position.inode() + ",\"offset\":" + position.offset() + ",\"mark\":" + position.mark()
+                + ",\"modified_us\":" + position.modifiedUs()
+                + (position.start() == 0 ? "" : ",\"start\":" + position.start())
+                + ",\"head\":\"" + position.head() + "\""
+                + (position.encoding() == TextEncoding.UTF_8 ? "" : ",\"encoding\":\"" + position.encoding() + "\"");
     }
 
     private static LogPosition place(JsonFields fields) {
         String name = fields.text("encoding", TextEncoding.UTF_8.name());
-        LogPosition place = new LogPosition(
+        LogPosition position = new LogPosition(
                 fields.number("inode", 0),
                 fields.number("offset", 0),
                 fields.number("mark", 0),
@@ -98,10 +99,10 @@ public class FollowState implements Closeable {
                         .filter(encoding -> encoding.name().equals(name))
                         .findFirst()
                         .orElseThrow(() -> new JsonFields.Malformed("its encoding is unknown")));
-        if (place.offset() < 0 || place.start() < 0 || !place.head().matches("([0-9a-f]{4}){0,17}")) {
+        if (position.offset() < 0 || position.start() < 0 || !position.head().matches("([0-9a-f]{4}){0,17}")) {
             throw new JsonFields.Malformed("its numbers can't be");
         }
-        return place;
+        return position;
     }
 
     /** Parses one stranger; none for a line that a kill has left half written. */

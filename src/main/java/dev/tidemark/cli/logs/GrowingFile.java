@@ -37,7 +37,7 @@ final class GrowingFile {
     private long waitingSinceNs = Long.MAX_VALUE;
 
     /** The position after which the next lines lie, with its file. The index is {@link #CURRENT}, or that of an earlier position. */
-    private record Source(int index, LogPosition place, LogFile file) {}
+    private record Source(int index, LogPosition position, LogFile file) {}
 
     /** @param progress null to begin at the beginning of the newest file */
     GrowingFile(LogFolder folder, @Nullable Progress progress, FollowNotes notes) throws IOException {
@@ -130,10 +130,10 @@ final class GrowingFile {
         return lines;
     }
 
-    private static LogPosition measured(LogFile file, LogPosition place) throws IOException {
+    private static LogPosition measured(LogFile file, LogPosition position) throws IOException {
         TextEncoding encoding = encodingOf(file);
         long unit = encoding.unitBytes();
-        return LogPosition.at(file, file.afterNuls(0), (place.offset() + unit - 1) / unit * unit, encoding);
+        return LogPosition.at(file, file.afterNuls(0), (position.offset() + unit - 1) / unit * unit, encoding);
     }
 
     private static TextEncoding encodingOf(LogFile file) throws IOException {
@@ -159,9 +159,9 @@ final class GrowingFile {
         return file != null && hasLine(file, progress.current()) ? new Source(CURRENT, progress.current(), file) : null;
     }
 
-    private static boolean hasLine(LogFile file, LogPosition place) throws IOException {
-        return file.size() > place.offset()
-                && !LogLines.read(file, place, Limit.of(1, 1), NOTHING).isEmpty();
+    private static boolean hasLine(LogFile file, LogPosition position) throws IOException {
+        return file.size() > position.offset()
+                && !LogLines.read(file, position, Limit.of(1, 1), NOTHING).isEmpty();
     }
 
     /**
@@ -170,17 +170,17 @@ final class GrowingFile {
      */
     private @Nullable LogFile fileOfCurrent(FileMatching seen) throws IOException {
         LogFile found = seen.current();
-        LogPosition place = progress.current();
-        if (open == null || seen.listing().has(open) || !place.isIn(open)) {
+        LogPosition position = progress.current();
+        if (open == null || seen.listing().has(open) || !position.isIn(open)) {
             return found;
         }
-        boolean isReplaced = found != null && found.equals(seen.listing().live()) && !hasLine(open, place);
+        boolean isReplaced = found != null && found.equals(seen.listing().live()) && !hasLine(open, position);
         return isReplaced ? found : open;
     }
 
     private @Nullable LogLines read(FileMatching seen, Source source, Limit limit) throws IOException {
         LogFile file = source.file();
-        LogLines read = LogLines.read(file, source.place(), limit, begunLine(seen, file, source.place()));
+        LogLines read = LogLines.read(file, source.position(), limit, begunLine(seen, file, source.position()));
         FileMatching after = matchFiles();
         Source still = source(after);
         boolean agrees =
@@ -188,19 +188,19 @@ final class GrowingFile {
         if (read.isEmpty() || !agrees || !read.to().isIn(file) || !startsAsRead(file, read)) {
             return null;
         }
-        if (source.place().offset() == 0) {
+        if (source.position().offset() == 0) {
             notes.passedOver(after);
         }
         learn(after);
         notes.content(read);
-        notes.reading(file, after.listing(), source.place());
+        notes.reading(file, after.listing(), source.position());
         if (source.index() == CURRENT) {
             progress = progress.at(read.to().in(file));
             waitingSinceNs = limit.unended() ? waitingSinceNs : Long.MAX_VALUE;
         } else {
             List<LogPosition> earlier = new ArrayList<>(progress.earlier());
             earlier.replaceAll(left ->
-                    left.in(file).equals(source.place().in(file)) ? read.to().in(file) : left);
+                    left.in(file).equals(source.position().in(file)) ? read.to().in(file) : left);
             progress = progress.with(earlier, progress.strangers());
         }
         return read;
@@ -212,9 +212,9 @@ final class GrowingFile {
     }
 
     /** Returns the first half of a line that a copy has cut in two, if the offset of the second half shows that nothing lay between. */
-    private byte[] begunLine(FileMatching seen, LogFile file, LogPosition place) throws IOException {
+    private byte[] begunLine(FileMatching seen, LogFile file, LogPosition position) throws IOException {
         int last = progress.earlier().size() - 1;
-        LogFile copy = place.offset() == 0 ? seen.earlier(last) : null;
+        LogFile copy = position.offset() == 0 ? seen.earlier(last) : null;
         if (copy == null || !goesOnIn(copy, file)) {
             return NOTHING;
         }
@@ -241,8 +241,8 @@ final class GrowingFile {
                 .max()
                 .orElse(live == null ? 0 : Long.MAX_VALUE);
         long sinceUs = live == null ? newestUs : Math.min(newestUs, live.modifiedUs());
-        LogPosition place = LogPosition.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
-        Progress first = new Progress(place, List.of(), List.of(), sinceUs, "");
+        LogPosition position = LogPosition.beginning(live == null ? 0 : live.inode(), sinceUs, TextEncoding.UTF_8);
+        Progress first = new Progress(position, List.of(), List.of(), sinceUs, "");
         if (live != null) {
             var unused = live.channel(); // A log that can't be read at the start is an error.
         }
@@ -253,19 +253,19 @@ final class GrowingFile {
     private void learn(FileMatching seen) throws IOException {
         LogFile found = seen.current();
         LogFile live = seen.listing().live();
-        LogPosition place = progress.current();
+        LogPosition position = progress.current();
         List<Progress.UnrelatedFile> strangers = progress.strangers();
         if (found != null && found.equals(live)) {
             strangers = seen.strangers(false);
             notes.crowd(strangers.size());
-        } else if (found != null && live != null && live.inode() == place.inode()) {
+        } else if (found != null && live != null && live.inode() == position.inode()) {
             notes.truncated(found, live.equals(open));
         }
         open = fileOfCurrent(seen);
         // The time at which a position was reached identifies its copy, so a shorter copy mustn't change that time.
-        boolean moves = found != null && found.size() >= place.offset();
+        boolean moves = found != null && found.size() >= position.offset();
         progress = new Progress(
-                found != null && moves ? place.in(found) : place,
+                found != null && moves ? position.in(found) : position,
                 earlier(seen),
                 strangers,
                 progress.sinceUs(),
@@ -301,20 +301,20 @@ final class GrowingFile {
         LogFile found = after.current();
         notes.leaving(after, fileOfCurrent(after), next, progress);
         learn(after);
-        LogPosition place = progress.current();
+        LogPosition position = progress.current();
         List<LogPosition> earlier = new ArrayList<>(progress.earlier());
         long sinceUs = later.stream().mapToLong(LogFile::modifiedUs).min().orElseThrow();
         for (LogFile passed : after.copiesOfCurrent()) {
             earlier.add(passed.end());
         }
         if (found != null) {
-            earlier.add(place.in(found));
+            earlier.add(position.in(found));
             sinceUs = Math.min(sinceUs, found.modifiedUs());
         }
         // A copy that is being made may stay older than the newest file.
         LogFile copy = after.copy();
         sinceUs = copy == null ? sinceUs : Math.min(sinceUs, copy.modifiedUs());
-        LogPosition beginning = LogPosition.beginning(next.inode(), next.modifiedUs(), place.encoding());
+        LogPosition beginning = LogPosition.beginning(next.inode(), next.modifiedUs(), position.encoding());
         progress = new Progress(beginning, earlier, progress.strangers(), sinceUs, progress.rotatedName());
         open = next;
         waitingSinceNs = Long.MAX_VALUE;

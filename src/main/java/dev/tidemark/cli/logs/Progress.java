@@ -31,15 +31,15 @@ record Progress(
     }
 
     /** The progress of a state file that has only a position. */
-    static Progress of(LogPosition place) {
-        return new Progress(place, List.of(), List.of(), place.modifiedUs() + 1, "");
+    static Progress of(LogPosition position) {
+        return new Progress(position, List.of(), List.of(), position.modifiedUs() + 1, "");
     }
 
-    Progress at(LogPosition place) {
-        return new Progress(place, earlier, strangers, sinceUs, rotatedName);
+    Progress at(LogPosition position) {
+        return new Progress(position, earlier, strangers, sinceUs, rotatedName);
     }
 
-    Progress with(List<LogPosition> places, List<UnrelatedFile> others) {
-        return new Progress(current, places, others, sinceUs, rotatedName);
+    Progress with(List<LogPosition> positions, List<UnrelatedFile> others) {
+        return new Progress(current, positions, others, sinceUs, rotatedName);
     }
 }

@@ -125,9 +125,9 @@ public final class Terminal {
         err.print(inLine(question) + " [y/N] ");
         err.flush();
         try {
-            byte[] answer = new LineReader(in, ANSWER_BYTES_MAX).next();
-            return answer != null
-                    && new String(answer, StandardCharsets.UTF_8)
+            byte[] response = new LineReader(in, ANSWER_BYTES_MAX).next();
+            return response != null
+                    && new String(response, StandardCharsets.UTF_8)
                             .strip()
                             .toLowerCase(Locale.ROOT)
                             .matches("y|yes");

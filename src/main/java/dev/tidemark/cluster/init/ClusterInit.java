@@ -92,7 +92,7 @@ public final class ClusterInit {
         StopMark mark = verifiedStopMarker(contents, ends);
         State goal = mark != null ? State.WHOLE : options.acceptsLoss() ? State.WITH_GAP : State.COPYING;
 
-        InitMarker note = new InitMarker(
+        InitMarker marker = new InitMarker(
                 options.source(),
                 contents.claim(),
                 options.cluster(),
@@ -100,22 +100,22 @@ public final class ClusterInit {
                 State.COPYING,
                 options.trustsStop(),
                 UUID.randomUUID().toString());
-        mirror.write(note);
+        mirror.write(marker);
         Map<String, Stored> wanted = wanted(contents);
-        boolean hasAll = mirror.run(wanted, note);
+        boolean hasAll = mirror.run(wanted, marker);
         if (goal != State.COPYING) {
             if (!hasAll
                     || !new TierContents(TierContents.claims(source), List.of())
                             .claim()
-                            .equals(note.claim())) {
+                            .equals(marker.claim())) {
                 throw new Refused("a server has worked on " + options.source()
                         + " during this run; stop that server, and run this command again");
             }
             mirror.checkCopy(wanted);
             claimShards(contents.claim(), mark, ends);
             mirror.markFormat();
-            mirror.checkStill(note);
-            mirror.write(note.in(goal));
+            mirror.checkStill(marker);
+            mirror.write(marker.in(goal));
         }
         long streams = young.streams()
                 + contents.streams().stream()
@@ -127,7 +127,7 @@ public final class ClusterInit {
     // ---- before anything is written
 
     private TierContents listSource() throws IOException {
-        for (int looks = 1; ; looks++) {
+        for (int checks = 1; ; checks++) {
             try {
                 if (TierContents.isOfCluster(source)) {
                     throw new Refused("--from: " + options.source()
@@ -142,7 +142,7 @@ public final class ClusterInit {
             } catch (Refused | ObjectStore.Refused e) {
                 throw e;
             } catch (IOException e) {
-                if (looks == LISTINGS_MAX) {
+                if (checks == LISTINGS_MAX) {
                     throw e;
                 }
             }

@@ -72,7 +72,7 @@ public final class ClusterRestore {
         mirror.warnOfCollections(records.stream());
         checkDamage();
 
-        InitMarker note = new InitMarker(
+        InitMarker marker = new InitMarker(
                 options.source(),
                 "",
                 options.cluster(),
@@ -80,9 +80,9 @@ public final class ClusterRestore {
                 State.COPYING,
                 true,
                 UUID.randomUUID().toString());
-        mirror.write(note);
+        mirror.write(marker);
         Map<String, Stored> wanted = wanted(contents);
-        if (!mirror.run(wanted, note)) {
+        if (!mirror.run(wanted, marker)) {
             throw new IOException("objects have left the backup during this run");
         }
         mirror.checkCopy(wanted);
@@ -90,8 +90,8 @@ public final class ClusterRestore {
             target.putText(TierMirror.folder(shard) + CLAIM, "{}\n", mirror.file());
         }
         mirror.markFormat();
-        mirror.checkStill(note);
-        mirror.write(note.in(State.WITH_GAP));
+        mirror.checkStill(marker);
+        mirror.write(marker.in(State.WITH_GAP));
         return mirror.outcome(State.WITH_GAP, (int) records.stream()
                 .filter(record -> !record.id().name().isHidden())
                 .count());

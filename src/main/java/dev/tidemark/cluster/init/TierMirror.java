@@ -102,9 +102,9 @@ final class TierMirror {
      * Deletes the objects that aren't wanted any more, and copies the missing ones. Returns false if some have vanished
      * from the source meanwhile.
      */
-    boolean run(Map<String, Stored> wanted, InitMarker note) throws IOException {
+    boolean run(Map<String, Stored> wanted, InitMarker marker) throws IOException {
         List<Stored> there = withoutMarks("shard-");
-        checkStill(note);
+        checkStill(marker);
         List<Stored> needless = there.stream()
                 .filter(object -> !wanted.containsKey(object.name()))
                 .toList();
@@ -180,14 +180,14 @@ final class TierMirror {
     }
 
     /** Refuses to continue if a node or another run has begun to use the tier. */
-    void checkStill(InitMarker note) throws IOException {
-        if (!note.equals(readMarker())) {
+    void checkStill(InitMarker marker) throws IOException {
+        if (!marker.equals(readMarker())) {
             throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
         }
     }
 
-    void write(InitMarker note) throws IOException {
-        target.putText(InitMarker.NAME, note.format(), file());
+    void write(InitMarker marker) throws IOException {
+        target.putText(InitMarker.NAME, marker.format(), file());
     }
 
     Path file() {

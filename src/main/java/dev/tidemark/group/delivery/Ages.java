@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * Computes how long a group's events have been due, for its status and metrics. Time that an event waits on purpose
  * doesn't count. One event loop.
  */
-record Ages(JournaledGroups ledger, Group group) {
+record Ages(JournaledGroups journaled, Group group) {
     private static final int SCAN_EVENTS = 2_000;
 
     private long wallMs() {
-        return ledger.ports.clock().wallMs();
+        return journaled.ports.clock().wallMs();
     }
 
     /** Returns how long the oldest pending event has been due; null if that isn't known. */
@@ -41,7 +41,7 @@ record Ages(JournaledGroups ledger, Group group) {
         return Stream.concat(
                         Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
                         group.scheduled.stream().limit(1))
-                .filter(kept -> !group.followsPostponed(kept))
+                .filter(tracked -> !group.followsPostponed(tracked))
                 .mapToLong(this::sinceMs)
                 .filter(ms -> ms > 0)
                 .map(ms -> wallMs - ms)
@@ -51,13 +51,16 @@ record Ages(JournaledGroups ledger, Group group) {
     /**
      * Returns the time since which an event is due. If its id isn't a timestamp, the time of its last delivery is used.
      */
-    private long sinceMs(TrackedEvent kept) {
-        if (kept.dueMs > 0) {
-            return kept.dueMs;
+    private long sinceMs(TrackedEvent tracked) {
+        if (tracked.dueMs > 0) {
+            return tracked.dueMs;
         }
         // The delay may have been raised since the delivery.
-        long latestMs = kept.mark.givenMs() == 0 ? Long.MAX_VALUE : Math.max(kept.id.ms(), kept.mark.givenMs());
-        return kept.id.hasTime() ? Math.min(latestMs, kept.id.ms() + group.settings.delayMs()) : kept.mark.givenMs();
+        long latestMs =
+                tracked.state.givenMs() == 0 ? Long.MAX_VALUE : Math.max(tracked.id.ms(), tracked.state.givenMs());
+        return tracked.id.hasTime()
+                ? Math.min(latestMs, tracked.id.ms() + group.settings.delayMs())
+                : tracked.state.givenMs();
     }
 
     /**
@@ -77,13 +80,14 @@ record Ages(JournaledGroups ledger, Group group) {
     Future<Long> firstDueMs(Position next) {
         String path = group.settings.dueAt();
         if (group.settings.delayMs() > 0) {
-            group.firstSeen.recordSeen(group, Position.max(next, ledger.source.newest()), wallMs());
+            group.firstSeen.recordSeen(group, Position.max(next, journaled.source.newest()), wallMs());
         }
-        if (path == null || !ledger.ports.memory().hasSpare()) {
+        if (path == null || !journaled.ports.memory().hasSpare()) {
             return Future.succeededFuture(group.firstSeen.sinceMs(next) + group.settings.delayMs());
         }
-        GroupStream source = ledger.source;
-        return ledger.withPage(
+        GroupStream source = journaled.source;
+        return journaled
+                .withPage(
                         0,
                         false,
                         room -> source.readWithoutWaking(
@@ -115,7 +119,7 @@ record Ages(JournaledGroups ledger, Group group) {
         }
 
         Future<Long> read() {
-            return Pages.next(ledger.source, scan, eventsLeft, bytesLeft).compose(page -> {
+            return Pages.next(journaled.source, scan, eventsLeft, bytesLeft).compose(page -> {
                 page.events().forEach(this::note);
                 if (page.end() && page.complete()) {
                     return Future.succeededFuture(dueMs);
@@ -124,7 +128,7 @@ record Ages(JournaledGroups ledger, Group group) {
                     return Future.succeededFuture(Math.min(dueMs, reachedMs));
                 }
                 Promise<Long> rest = Promise.promise();
-                ledger.ports.loop().postSlice(() -> read().onComplete(rest));
+                journaled.ports.loop().postSlice(() -> read().onComplete(rest));
                 return rest.future();
             });
         }

@@ -40,23 +40,23 @@ final class BlockageWarnings {
      * @param hasMore true if the stream has events above the group's position
      * @param keys the texts of keys by event id, which may include the key of the {@link #blockingQueue}
      */
-    static String of(JournaledGroups ledger, Group group, boolean hasMore, Map<Position, String> keys) {
+    static String of(JournaledGroups journaled, Group group, boolean hasMore, Map<Position, String> keys) {
         KeyQueues.Backlog queue = blockingQueue(group);
-        String full = fullness(ledger, group);
+        String full = fullness(journaled, group);
         if (queue == null) {
-            return full.isEmpty() && hasMore ? delays(ledger, group) : full;
+            return full.isEmpty() && hasMore ? delays(journaled, group) : full;
         }
         String key = keys.get(queue.first());
         TrackedEvent first = Objects.requireNonNull(group.pending.get(queue.first()));
         String longest = "the longest queue has " + queue.events() + " events, and begins with "
-                + ledger.source.id().generation().idText(first.id)
+                + journaled.source.id().generation().idText(first.id)
                 + (key == null ? "" : " of the key '" + Problem.quote(key) + "'")
-                + (first.isScheduled() ? ", which is " + dueIn(ledger, group, first) : "");
+                + (first.isScheduled() ? ", which is " + dueIn(journaled, group, first) : "");
         return full.isEmpty() ? longQueue(group, longest) : join(full, longest);
     }
 
     /** Describes why the group has no room for more pending or dead events; empty if it has room. */
-    static String fullness(JournaledGroups ledger, Group group) {
+    static String fullness(JournaledGroups journaled, Group group) {
         if (group.roomToTrack() > 0) {
             return "";
         }
@@ -67,7 +67,7 @@ final class BlockageWarnings {
                 + " pending and dead events; "
                 + (group.scheduled.isEmpty()
                         ? "acknowledge some, or retry the dead ones"
-                        : scheduled(ledger, group) + "; acknowledge some, or use delay or several streams");
+                        : scheduled(journaled, group) + "; acknowledge some, or use delay or several streams");
     }
 
     /** Warns that all events lack the path of {@code order_key} or {@code due_at}; empty if that isn't so. */
@@ -85,24 +85,25 @@ final class BlockageWarnings {
     }
 
     /** Warns of a dead letter that no handler has seen, because its due time is invalid; empty if there is none. */
-    static String wrongTime(JournaledGroups ledger, Group group) {
+    static String wrongTime(JournaledGroups journaled, Group group) {
         return group.settings.dueAt() == null
                 ? ""
                 : group.dead.values().stream()
-                        .filter(kept -> kept.dueMs < 0 && kept.mark.deliveries() == 0)
+                        .filter(tracked -> tracked.dueMs < 0 && tracked.state.deliveries() == 0)
                         .findFirst()
-                        .map(kept -> "a job is a dead letter, as " + DueTime.fault(kept.dueMs) + "; the first is "
-                                + ledger.source.id().generation().idText(kept.id))
+                        .map(tracked -> "a job is a dead letter, as " + DueTime.fault(tracked.dueMs) + "; the first is "
+                                + journaled.source.id().generation().idText(tracked.id))
                         .orElse("");
     }
 
     /** Warns that events of an ordered group wait for a postponed one; empty if none do. */
-    static String postponedTurn(JournaledGroups ledger, Group group, boolean hasMore) {
+    static String postponedTurn(JournaledGroups journaled, Group group, boolean hasMore) {
         TrackedEvent awaited = group.awaited();
         return awaited == null || (!hasMore && group.pending.higherKey(awaited.id) == null)
                 ? ""
                 : "later events wait for a postponed one, because the group is ordered; "
-                        + ledger.source.id().generation().idText(awaited.id) + " is " + dueIn(ledger, group, awaited)
+                        + journaled.source.id().generation().idText(awaited.id) + " is "
+                        + dueIn(journaled, group, awaited)
                         + "; with order_key, only its key would wait";
     }
 
@@ -143,11 +144,12 @@ final class BlockageWarnings {
                 + "; if that event is stuck, acknowledge it, or end its wait with groups retry --delayed";
     }
 
-    private static String delays(JournaledGroups ledger, Group group) {
+    private static String delays(JournaledGroups journaled, Group group) {
         if (!group.scheduled.isEmpty() && group.roomToSchedule() == 0) {
             return "no new events are delivered, because the server has used three quarters of its room for "
                     + GroupLimits.PROCESS_TRACKED_MAX
-                    + " pending and dead events, so scheduled ones count for max_pending; " + scheduled(ledger, group)
+                    + " pending and dead events, so scheduled ones count for max_pending; "
+                    + scheduled(journaled, group)
                     + "; raise max_pending, or use delay";
         }
 
@@ -156,18 +158,18 @@ final class BlockageWarnings {
             return "";
         }
         return "no new events are delivered, because max_pending is full; " + group.delayed.size()
-                + " are delayed, and the next is " + dueIn(ledger, group, group.delayed.first())
+                + " are delayed, and the next is " + dueIn(journaled, group, group.delayed.first())
                 + "; raise max_pending, or schedule jobs with postpone, due_at or delay";
     }
 
-    private static String scheduled(JournaledGroups ledger, Group group) {
+    private static String scheduled(JournaledGroups journaled, Group group) {
         return group.scheduled.size() + " are scheduled, and the next is "
-                + dueIn(ledger, group, group.scheduled.first());
+                + dueIn(journaled, group, group.scheduled.first());
     }
 
     /** Describes the time until an event is due, rounded up to a unit that is easy to read. */
-    private static String dueIn(JournaledGroups ledger, Group group, TrackedEvent kept) {
-        long ms = Math.max(1, group.dueAtMs(kept) - ledger.ports.nowMs());
+    private static String dueIn(JournaledGroups journaled, Group group, TrackedEvent tracked) {
+        long ms = Math.max(1, group.dueAtMs(tracked) - journaled.ports.nowMs());
         long unitMs = LongStream.of(86_400_000, 3_600_000, 60_000)
                 .filter(unit -> ms >= 5 * unit)
                 .findFirst()

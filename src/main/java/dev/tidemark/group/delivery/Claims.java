@@ -22,9 +22,9 @@ final class Claims {
 
     private static final int CHECKS_EACH = 10;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
-    private final PendingActions verbs;
+    private final PendingActions actions;
     private final Claim claim;
 
     /** The first pending event that wasn't checked. */
@@ -33,10 +33,10 @@ final class Claims {
     /** The blanks that the claim drops although they aren't idle. */
     private Set<Position> freshBlanks = Set.of();
 
-    Claims(JournaledGroups ledger, Group group, PendingActions verbs, Claim claim) {
-        this.ledger = ledger;
+    Claims(JournaledGroups journaled, Group group, PendingActions actions, Claim claim) {
+        this.journaled = journaled;
         this.group = group;
-        this.verbs = verbs;
+        this.actions = actions;
         this.claim = claim;
     }
 
@@ -46,29 +46,31 @@ final class Claims {
      * @param handed a lease that counts the events' memory until the caller has them
      */
     Future<Claimed> run(Lease handed) {
-        verbs.admit(claim.consumer());
+        actions.admit(claim.consumer());
         if (claim.kind() == Claim.Kind.OWN) {
-            var unused = verbs.touchConsumer(claim.consumer());
+            var unused = actions.touchConsumer(claim.consumer());
         }
         List<Position> fresh = freshOnTheWay();
         return fresh.isEmpty()
                 ? read(handed)
-                : Fetch.blanksAmong(ledger, fresh).compose(blanks -> {
+                : Fetch.blanksAmong(journaled, fresh).compose(blanks -> {
                     freshBlanks = blanks;
-                    return ledger.has(group) ? read(handed) : absent();
+                    return journaled.has(group) ? read(handed) : absent();
                 });
     }
 
     private Future<Claimed> read(Lease handed) {
         List<Position> ids = candidates();
-        return ledger.withPage(0, false, room -> Fetch.of(ledger, ids, claim.bytesMax(), room))
-                .compose(found -> ledger.has(group) ? ledger.afterStored(decide(ids, found, handed)) : absent());
+        return journaled
+                .withPage(0, false, room -> Fetch.of(journaled, ids, claim.bytesMax(), room))
+                .compose(found -> journaled.has(group) ? journaled.afterStored(decide(ids, found, handed)) : absent());
     }
 
     private Future<Claimed> absent() {
-        return ledger.journal
+        return journaled
+                .journal
                 .stored()
-                .compose(stored -> Future.failedFuture(ledger.id(group).absent()));
+                .compose(stored -> Future.failedFuture(journaled.id(group).absent()));
     }
 
     /**
@@ -76,7 +78,7 @@ final class Claims {
      * dropped anyway.
      */
     private List<Position> freshOnTheWay() {
-        if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || ledger.source.erasures() == 0) {
+        if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || journaled.source.erasures() == 0) {
             return List.of();
         }
         Stream<Position> ids = isListed()
@@ -86,8 +88,8 @@ final class Claims {
     }
 
     private boolean mayDrop(Position blank) {
-        TrackedEvent kept = group.pending.get(blank);
-        return kept != null && (claim.kind() == Claim.Kind.OWN ? qualifies(kept) : group.mayDeliver(kept));
+        TrackedEvent tracked = group.pending.get(blank);
+        return tracked != null && (claim.kind() == Claim.Kind.OWN ? qualifies(tracked) : group.mayDeliver(tracked));
     }
 
     private boolean isListed() {
@@ -107,11 +109,11 @@ final class Claims {
         List<Position> ids = new ArrayList<>();
         List<TrackedEvent> usedUp = new ArrayList<>();
         int room = isListed() ? Integer.MAX_VALUE : claim.max();
-        long looksLeft = claim.kind() == Claim.Kind.ANY ? (long) CHECKS_EACH * claim.max() : Long.MAX_VALUE;
+        long checksLeft = claim.kind() == Claim.Kind.ANY ? (long) CHECKS_EACH * claim.max() : Long.MAX_VALUE;
         for (Position id : isListed()
                 ? claim.ids()
                 : group.pending.tailMap(claim.from(), true).keySet()) {
-            if (room == 0 || looksLeft-- == 0) {
+            if (room == 0 || checksLeft-- == 0) {
                 next = id;
                 break;
             }
@@ -131,45 +133,46 @@ final class Claims {
                 room = alone ? 0 : room - 1;
             }
         }
-        usedUp.forEach(verbs::markDead);
+        usedUp.forEach(actions::markDead);
         return ids;
     }
 
     private boolean qualifies(Position id) {
-        TrackedEvent kept = group.pending.get(id);
-        return kept == null
+        TrackedEvent tracked = group.pending.get(id);
+        return tracked == null
                 ? claim.kind() == Claim.Kind.FORCED
                         && !group.settings.paused()
                         && !group.tracks(id)
                         && group.roomToTrack() > 0
-                        && !id.equals(ledger.source.finish())
-                : qualifies(kept);
+                        && !id.equals(journaled.source.finish())
+                : qualifies(tracked);
     }
 
     /**
      * True if a pause forbids claiming the event. In a paused group, a consumer can only claim events that it already
      * holds.
      */
-    private boolean isBarredByPause(TrackedEvent kept) {
-        return group.settings.paused() && (claim.kind() == Claim.Kind.ANY || !kept.isHeldBy(claim.consumer()));
+    private boolean isBarredByPause(TrackedEvent tracked) {
+        return group.settings.paused() && (claim.kind() == Claim.Kind.ANY || !tracked.isHeldBy(claim.consumer()));
     }
 
-    private boolean qualifies(TrackedEvent kept) {
-        if (!group.mayDeliver(kept) || isBarredByPause(kept)) {
+    private boolean qualifies(TrackedEvent tracked) {
+        if (!group.mayDeliver(tracked) || isBarredByPause(tracked)) {
             return false;
         }
         return claim.kind() == Claim.Kind.OWN
-                ? kept.mark.consumer().equals(claim.consumer())
-                : kept.mark.isIdle(claim.idleMsMin(), ledger.ports.clock().wallMs());
+                ? tracked.state.consumer().equals(claim.consumer())
+                : tracked.state.isIdle(
+                        claim.idleMsMin(), journaled.ports.clock().wallMs());
     }
 
     private Claimed decide(List<Position> ids, Fetch found, Lease handed) {
-        verbs.stopAt(found.gone);
+        actions.stopAt(found.gone);
         Gap loss = group.stoppingLoss();
         if (loss != null) {
-            throw verbs.stoppedByPending(loss);
+            throw actions.stoppedByPending(loss);
         }
-        long wallMs = ledger.ports.clock().wallMs();
+        long wallMs = journaled.ports.clock().wallMs();
         Long wantedMs = claim.givenMs();
         long givenMs = wantedMs == null || wantedMs < 0 ? wallMs : Math.min(wantedMs, wallMs);
         List<Slice> events = new ArrayList<>();
@@ -187,7 +190,7 @@ final class Claims {
         }
         List<Position> gone = claim.kind() == Claim.Kind.OWN
                 ? found.gone.keySet().stream().filter(this::qualifies).toList()
-                : verbs.countMissed(found.gone.keySet());
+                : actions.countMissed(found.gone.keySet());
         handed.hold(Pinned.bytes(events));
         return new Claimed(
                 events,
@@ -202,21 +205,21 @@ final class Claims {
     private List<Position> drop(Set<Position> blanks) {
         List<Position> ids = blanks.stream().filter(this::mayDrop).toList();
         if (!ids.isEmpty() && claim.kind() != Claim.Kind.OWN) {
-            var unused = verbs.settle(Settle.of(Settle.Verb.ACK, claim.consumer(), ids));
+            var unused = actions.settle(Settle.of(Settle.Verb.ACK, claim.consumer(), ids));
         }
         return ids;
     }
 
     private void assign(Position id, long givenMs) {
-        var unused = verbs.touchConsumer(claim.consumer());
-        TrackedEvent kept = group.pending.get(id);
+        var unused = actions.touchConsumer(claim.consumer());
+        TrackedEvent tracked = group.pending.get(id);
         Long wanted = claim.deliveries();
-        long before = kept == null ? 1 : kept.mark.deliveries();
+        long before = tracked == null ? 1 : tracked.state.deliveries();
         long deliveries = wanted != null ? wanted : claim.counts() && before < Long.MAX_VALUE ? before + 1 : before;
-        if (kept == null) {
-            verbs.force(id, DeliveryState.held(claim.consumer(), deliveries, givenMs, 0));
+        if (tracked == null) {
+            actions.force(id, DeliveryState.held(claim.consumer(), deliveries, givenMs, 0));
         } else {
-            verbs.mark(kept, kept.mark.heldBy(claim.consumer(), deliveries, givenMs, 0));
+            actions.mark(tracked, tracked.state.heldBy(claim.consumer(), deliveries, givenMs, 0));
         }
     }
 }

@@ -37,11 +37,11 @@ final class DeliveredGaps {
 
     /** Removes and returns the gaps of a withdrawn take that must be reported again. */
     List<Gap> withdraw(long ticket) {
-        Reported told = byTicket.get(ticket);
-        if (told == null || told.times >= TIMES_MAX) {
+        Reported reported = byTicket.get(ticket);
+        if (reported == null || reported.times >= TIMES_MAX) {
             return List.of();
         }
-        byTicket.put(ticket, new Reported(List.of(), told.times));
-        return told.gaps;
+        byTicket.put(ticket, new Reported(List.of(), reported.times));
+        return reported.gaps;
     }
 }

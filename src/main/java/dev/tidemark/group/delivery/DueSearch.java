@@ -18,38 +18,38 @@ import java.util.Objects;
  * One event loop.
  */
 final class DueSearch implements Search {
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
-    private final PendingActions verbs;
-    private final WaitingEventCache copies;
+    private final PendingActions actions;
+    private final WaitingEventCache eventCache;
     private final KeyPath path;
 
-    DueSearch(JournaledGroups ledger, Group group, PendingActions verbs, WaitingEventCache copies) {
-        this.ledger = ledger;
+    DueSearch(JournaledGroups journaled, Group group, PendingActions actions, WaitingEventCache eventCache) {
+        this.journaled = journaled;
         this.group = group;
-        this.verbs = verbs;
-        this.copies = copies;
+        this.actions = actions;
+        this.eventCache = eventCache;
         path = KeyPath.parse(Objects.requireNonNull(group.settings.dueAt()));
     }
 
     @Override
-    public boolean advance(ReadAhead feed, Take take, List<Gap> gaps) {
-        verbs.makeScheduledDue();
+    public boolean advance(ReadAhead readAhead, Take take, List<Gap> gaps) {
+        actions.makeScheduledDue();
         Step step = new Step(Offer.of(group, take), take);
-        if (step.wantsMore() && feed.hasNews()) {
-            ReadAhead.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            verbs.pass(passed, new Change.SetState(DeliveryState.SCHEDULED, step.ids, List.of(), step.times), false);
-            verbs.makeScheduledDue();
+        if (step.wantsMore() && readAhead.hasNews()) {
+            ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            actions.pass(passed, new Change.SetState(DeliveryState.SCHEDULED, step.ids, List.of(), step.times), false);
+            actions.makeScheduledDue();
             gaps.addAll(passed.gaps);
         }
-        return step.wantsMore() && !feed.hasNews();
+        return step.wantsMore() && !readAhead.hasNews();
     }
 
     /** Selects and collects the events that one call passes. */
     private final class Step implements ReadAhead.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
-        private final long wallMs = ledger.ports.clock().wallMs();
+        private final long wallMs = journaled.ports.clock().wallMs();
         private int room = group.roomToSchedule();
         private int dueWanted;
         private long bytesWanted;
@@ -59,7 +59,7 @@ final class DueSearch implements Search {
                     Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
             bytesWanted = Math.max(1, take.bytesMax())
                     - offer.due().stream()
-                            .map(kept -> copies.find(kept.id))
+                            .map(tracked -> eventCache.find(tracked.id))
                             .filter(Objects::nonNull)
                             .mapToLong(Slice::jsonBytes)
                             .sum();
@@ -79,12 +79,12 @@ final class DueSearch implements Search {
             group.keyless += value == null ? 1 : 0;
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);
-            group.suspiciousTimes.check(ledger, id, dueMs);
+            group.suspiciousTimes.check(journaled, id, dueMs);
             if (dueMs >= 0 && dueMs <= wallMs) {
                 dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
                 dueWanted--;
                 bytesWanted -= chunk.jsonLength(index);
-                copies.add(id, new Slice(chunk, index, index + 1));
+                eventCache.add(id, new Slice(chunk, index, index + 1));
             }
             room -= group.tracks(id) ? 0 : 1;
             ids.add(id);

@@ -16,8 +16,8 @@ final class EarlyRemoval {
      *
      * @param next the first event above the group's position; null if there is none
      */
-    static String of(JournaledGroups ledger, Group group, @Nullable Position next) {
-        StreamSettings stream = ledger.source.settings();
+    static String of(JournaledGroups journaled, Group group, @Nullable Position next) {
+        StreamSettings stream = journaled.source.settings();
         long delayMs = group.settings.delayMs();
         for (Setting limit : List.of(Setting.EVENT_MAX_AGE, Setting.ARCHIVE_MAX_AGE)) {
             long ageMs = (Long) stream.value(limit);
@@ -33,7 +33,7 @@ final class EarlyRemoval {
         }
         long appendedMs = next == null && group.position.hasTime()
                 ? group.position.ms()
-                : ledger.ports.clock().wallMs();
+                : journaled.ports.clock().wallMs();
         return stream.expireAfterMs() != Units.NONE
                         && Math.max(delayMs, lastDueMs - appendedMs) >= stream.expireAfterMs()
                 ? warning(Setting.EXPIRE_AFTER, stream, "may delete it with its jobs")
@@ -47,8 +47,8 @@ final class EarlyRemoval {
         }
         long oldestMs = group.pending.firstKey().ms();
         return group.scheduled.descendingSet().stream()
-                .takeWhile(kept -> kept.dueMs - oldestMs >= ageMs)
-                .anyMatch(kept -> kept.id.hasTime() && kept.dueMs - kept.id.ms() >= ageMs);
+                .takeWhile(tracked -> tracked.dueMs - oldestMs >= ageMs)
+                .anyMatch(tracked -> tracked.id.hasTime() && tracked.dueMs - tracked.id.ms() >= ageMs);
     }
 
     private static String warning(Setting limit, StreamSettings stream, String effect) {

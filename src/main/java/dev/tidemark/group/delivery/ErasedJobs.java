@@ -14,24 +14,24 @@ import org.jspecify.annotations.Nullable;
 final class ErasedJobs {
     private static final int IDS_AT_ONCE = 100;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
-    private final PendingActions verbs;
+    private final PendingActions actions;
     private long erasures;
 
     /** The last id that the current round has read; null between rounds. */
     private @Nullable Position reached;
 
-    ErasedJobs(JournaledGroups ledger, Group group, PendingActions verbs) {
-        this.ledger = ledger;
+    ErasedJobs(JournaledGroups journaled, Group group, PendingActions actions) {
+        this.journaled = journaled;
         this.group = group;
-        this.verbs = verbs;
+        this.actions = actions;
     }
 
     boolean hasWork() {
         return !group.scheduled.isEmpty()
                 && (group.keys != null || group.settings.ordered() || reached != null || isFull())
-                && (reached != null || erasures != ledger.source.erasures() || !group.mayBeErased.isEmpty());
+                && (reached != null || erasures != journaled.source.erasures() || !group.mayBeErased.isEmpty());
     }
 
     /** True if no later job can be delivered until a scheduled one leaves. */
@@ -41,21 +41,21 @@ final class ErasedJobs {
 
     /** Checks the next batch of events. Never fails: events that can't be read keep their due time. */
     Future<Void> step(Lease room) {
-        if (reached == null && erasures == ledger.source.erasures()) {
+        if (reached == null && erasures == journaled.source.erasures()) {
             List<Position> late = group.mayBeErased.stream().limit(IDS_AT_ONCE).toList();
             return check(late, room)
                     .andThen(read -> late.subList(0, read.result()).forEach(group.mayBeErased::remove))
                     .mapEmpty();
         }
         if (reached == null) {
-            erasures = ledger.source.erasures();
+            erasures = journaled.source.erasures();
             group.erasureCheckedThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
             group.mayBeErased.clear();
         }
         List<Position> ids = group.pending.tailMap(reached == null ? Position.ZERO : reached, false).values().stream()
                 .filter(TrackedEvent::isScheduled)
                 .limit(IDS_AT_ONCE)
-                .map(kept -> kept.id)
+                .map(tracked -> tracked.id)
                 .toList();
         return check(ids, room)
                 .andThen(read -> reached =
@@ -67,7 +67,7 @@ final class ErasedJobs {
      * Reads these events, and ends the wait of erased and missing ones. Returns how many of the first ids were checked.
      */
     private Future<Integer> check(List<Position> ids, Lease room) {
-        return Fetch.of(ledger, ids, ReadAhead.PAGE_BYTES, room)
+        return Fetch.of(journaled, ids, ReadAhead.PAGE_BYTES, room)
                 .map(found -> {
                     found.gone.keySet().forEach(this::bringForward);
                     found.events.values().stream()
@@ -79,10 +79,10 @@ final class ErasedJobs {
     }
 
     private void bringForward(Position id) {
-        TrackedEvent kept = group.pending.get(id);
-        if (kept != null && kept.isScheduled() && ledger.has(group)) {
-            verbs.bringForward(kept);
-            verbs.makeScheduledDue();
+        TrackedEvent tracked = group.pending.get(id);
+        if (tracked != null && tracked.isScheduled() && journaled.has(group)) {
+            actions.bringForward(tracked);
+            actions.makeScheduledDue();
         }
     }
 }

@@ -50,10 +50,10 @@ final class Fetch {
     private long bytesLeft;
     private boolean quiet;
 
-    private Fetch(JournaledGroups ledger, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
-        source = ledger.source;
-        loop = ledger.ports.loop();
-        memory = ledger.ports.memory();
+    private Fetch(JournaledGroups journaled, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
+        source = journaled.source;
+        loop = journaled.ports.loop();
+        memory = journaled.ports.memory();
         this.room = room;
         wanted = new TreeSet<>(ids);
         bytesLeft = bytesMax;
@@ -65,25 +65,25 @@ final class Fetch {
      *
      * @param room a lease that has the size of a page, and grows with the events
      */
-    static Future<Fetch> of(JournaledGroups ledger, Collection<Position> ids, long bytesMax, Lease room) {
-        return new Fetch(ledger, ids, bytesMax, room).run();
+    static Future<Fetch> of(JournaledGroups journaled, Collection<Position> ids, long bytesMax, Lease room) {
+        return new Fetch(journaled, ids, bytesMax, room).run();
     }
 
     /** Like {@link #of}, but reads at most a page's worth of bytes, and leaves an idle stream idle. */
-    static Future<Fetch> quietly(JournaledGroups ledger, Collection<Position> ids, Lease room) {
-        Fetch fetch = new Fetch(ledger, ids, ReadAhead.PAGE_BYTES, room);
+    static Future<Fetch> quietly(JournaledGroups journaled, Collection<Position> ids, Lease room) {
+        Fetch fetch = new Fetch(journaled, ids, ReadAhead.PAGE_BYTES, room);
         fetch.quiet = true;
         return fetch.run();
     }
 
     /** Finds the ids that the stream doesn't have. */
-    static Future<Set<Position>> goneAmong(JournaledGroups ledger, Collection<Position> ids) {
-        return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
+    static Future<Set<Position>> goneAmong(JournaledGroups journaled, Collection<Position> ids) {
+        return new Fetch(journaled, ids, Long.MAX_VALUE, null).run().map(found -> found.gone.keySet());
     }
 
     /** Finds the ids whose events are erased. */
-    static Future<Set<Position>> blanksAmong(JournaledGroups ledger, Collection<Position> ids) {
-        return new Fetch(ledger, ids, Long.MAX_VALUE, null).run().map(found -> found.blanks);
+    static Future<Set<Position>> blanksAmong(JournaledGroups journaled, Collection<Position> ids) {
+        return new Fetch(journaled, ids, Long.MAX_VALUE, null).run().map(found -> found.blanks);
     }
 
     private Future<Fetch> run() {

@@ -59,12 +59,12 @@ final class Group {
     final Set<TrackedEvent> held = new LinkedHashSet<>();
 
     final NavigableSet<TrackedEvent> delayed = new TreeSet<>(
-            Comparator.<TrackedEvent>comparingLong(kept -> kept.atMs).thenComparing(kept -> kept.id));
-    final NavigableSet<TrackedEvent> due = new TreeSet<>(Comparator.comparing(kept -> kept.id));
+            Comparator.<TrackedEvent>comparingLong(tracked -> tracked.atMs).thenComparing(tracked -> tracked.id));
+    final NavigableSet<TrackedEvent> due = new TreeSet<>(Comparator.comparing(tracked -> tracked.id));
 
     /** Sorted by due time. */
     final NavigableSet<TrackedEvent> scheduled = new TreeSet<>(
-            Comparator.<TrackedEvent>comparingLong(kept -> kept.dueMs).thenComparing(kept -> kept.id));
+            Comparator.<TrackedEvent>comparingLong(tracked -> tracked.dueMs).thenComparing(tracked -> tracked.id));
 
     /** Null unless the group has {@code order_key}. */
     @Nullable
@@ -138,21 +138,21 @@ final class Group {
     }
 
     /** Builds the change that sets an event's mark, and keeps its key and due time. */
-    Change.SetState hold(TrackedEvent kept, DeliveryState mark) {
-        return hold(kept, mark, kept.dueMs);
+    Change.SetState hold(TrackedEvent tracked, DeliveryState state) {
+        return hold(tracked, state, tracked.dueMs);
     }
 
-    Change.SetState hold(TrackedEvent kept, DeliveryState mark, long dueMs) {
+    Change.SetState hold(TrackedEvent tracked, DeliveryState state, long dueMs) {
         return new Change.SetState(
-                mark,
-                List.of(kept.id),
-                keys == null ? List.of() : List.of(kept.key),
+                state,
+                List.of(tracked.id),
+                keys == null ? List.of() : List.of(tracked.key),
                 dueMs == 0 ? List.of() : List.of(dueMs));
     }
 
     /** The oldest {@link StoredFormat} whose servers understand this state. */
     int storedFormat() {
-        return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(kept -> kept.dueMs != 0)
+        return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(tracked -> tracked.dueMs != 0)
                 ? StoredFormat.WAITING_JOBS
                 : settings.storedFormat();
     }
@@ -174,21 +174,21 @@ final class Group {
     }
 
     /** True if an event of an ordered group waits for an earlier one that is postponed. */
-    boolean followsPostponed(TrackedEvent kept) {
+    boolean followsPostponed(TrackedEvent tracked) {
         TrackedEvent awaited = awaited();
-        return awaited != null && kept.id.isAfter(awaited.id);
+        return awaited != null && tracked.id.isAfter(awaited.id);
     }
 
     /**
      * False if a pending event can't go to a consumer now, because it is scheduled or must wait for an earlier event.
      */
-    boolean mayDeliver(TrackedEvent kept) {
-        if (kept.isScheduled() || followsPostponed(kept)) {
+    boolean mayDeliver(TrackedEvent tracked) {
+        if (tracked.isScheduled() || followsPostponed(tracked)) {
             return false;
         }
         return keys == null
-                || kept.mark.state() == State.HELD
-                || (!kept.id.isAfter(position) && keys.allows(kept.key, kept.id));
+                || tracked.state.state() == State.HELD
+                || (!tracked.id.isAfter(position) && keys.allows(tracked.key, tracked.id));
     }
 
     /**
@@ -220,7 +220,9 @@ final class Group {
         }
         long offered = above == 0
                 ? due.size()
-                : due.stream().takeWhile(kept -> !kept.id.isAfter(position)).count();
+                : due.stream()
+                        .takeWhile(tracked -> !tracked.id.isAfter(position))
+                        .count();
         return (int) Math.max(0, settings.pendingMax() - held.size() - delayed.size() - offered);
     }
 
@@ -254,16 +256,16 @@ final class Group {
     }
 
     /** True if the event has reached {@code max_deliveries}, and may not be delivered again. */
-    boolean isUsedUp(TrackedEvent kept) {
-        return settings.deliveriesMax() != Units.NONE && kept.mark.deliveries() >= settings.deliveriesMax();
+    boolean isUsedUp(TrackedEvent tracked) {
+        return settings.deliveriesMax() != Units.NONE && tracked.state.deliveries() >= settings.deliveriesMax();
     }
 
     /**
      * True if the event has failed so often that its next delivery has no other event. So one bad event doesn't make
      * dead letters of its whole batch.
      */
-    boolean goesAlone(TrackedEvent kept) {
-        return kept.mark.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
+    boolean goesAlone(TrackedEvent tracked) {
+        return tracked.state.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
     }
 
     void apply(Change change) {
@@ -271,8 +273,8 @@ final class Group {
             track(hold);
         } else if (change instanceof Change.Forget forget) {
             forget.ids().forEach(this::remove);
-        } else if (change instanceof Change.SetPosition place) {
-            setPosition(place);
+        } else if (change instanceof Change.SetPosition set) {
+            setPosition(set);
         } else if (change instanceof Change.SetKnownGaps know) {
             knownGaps = know.gaps();
         } else if (change instanceof Change.Count count) {
@@ -285,55 +287,55 @@ final class Group {
         } else if (change instanceof Change.Join join) {
             holder(join.consumer()).seenMs = ports.nowMs();
         } else if (change instanceof Change.Leave leave) {
-            ConsumerState holder = consumers.get(leave.consumer());
-            if (holder != null && holder.pending == 0) {
+            ConsumerState consumerState = consumers.get(leave.consumer());
+            if (consumerState != null && consumerState.pending == 0) {
                 consumers.remove(leave.consumer());
                 consumerBytes -= GroupLimits.consumerBytes(leave.consumer());
             }
         }
     }
 
-    private void setPosition(Change.SetPosition place) {
-        Position from = place.from();
+    private void setPosition(Change.SetPosition set) {
+        Position from = set.from();
         if (from != null && !from.equals(position)) {
             Position safe = Position.min(from, position);
             replayFrom = replayFrom == null ? safe : Position.min(replayFrom, safe);
         }
         if (keys != null) {
-            Position to = place.position();
+            Position to = set.position();
             int step = to.isAfter(position) ? -1 : 1;
             pending.subMap(Position.min(position, to), false, Position.max(position, to), true)
                     .values()
-                    .forEach(kept -> countAbove(kept, step));
+                    .forEach(tracked -> countAbove(tracked, step));
         }
-        position = place.position();
+        position = set.position();
         if (!knownGaps.isEmpty()) {
             knownGaps =
                     knownGaps.stream().filter(gap -> gap.to().isAfter(position)).toList();
         }
-        ordinal = place.ordinal();
-        reset = place.reset();
+        ordinal = set.ordinal();
+        reset = set.reset();
     }
 
-    private void countAbove(TrackedEvent kept, int step) {
+    private void countAbove(TrackedEvent tracked, int step) {
         above += step;
-        scheduledAbove += kept.isScheduled() ? step : 0;
+        scheduledAbove += tracked.isScheduled() ? step : 0;
     }
 
     private ConsumerState holder(String consumer) {
-        ConsumerState holder = consumers.get(consumer);
-        if (holder == null) {
-            holder = new ConsumerState(ports.nowMs());
-            consumers.put(consumer, holder);
+        ConsumerState consumerState = consumers.get(consumer);
+        if (consumerState == null) {
+            consumerState = new ConsumerState(ports.nowMs());
+            consumers.put(consumer, consumerState);
             consumerBytes += GroupLimits.consumerBytes(consumer);
         }
-        return holder;
+        return consumerState;
     }
 
     private void track(Change.SetState hold) {
-        DeliveryState mark = hold.mark();
-        long leftMs = mark.state() == State.DELAYED
-                ? Math.min(mark.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
+        DeliveryState state = hold.state();
+        long leftMs = state.state() == State.DELAYED
+                ? Math.min(state.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
         long atMs = ports.nowMs() + Math.max(0, leftMs);
         // With due_at, a record may have the due times in its field for keys.
@@ -341,17 +343,17 @@ final class Group {
         for (int i = 0; i < hold.ids().size(); i++) {
             Position id = hold.ids().get(i);
             long dueMs = times.isEmpty() ? 0 : times.get(i);
-            TrackedEvent kept = new TrackedEvent(
-                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), dueMs, mark);
-            failureBytes += failureBytes(kept);
-            kept.atMs = atMs;
-            if (mark.state() == State.DEAD) {
+            TrackedEvent tracked = new TrackedEvent(
+                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), dueMs, state);
+            failureBytes += failureBytes(tracked);
+            tracked.atMs = atMs;
+            if (state.state() == State.DEAD) {
                 remove(id);
-                dead.put(id, kept);
+                dead.put(id, tracked);
             } else {
                 failureBytes -= failureBytes(dead.remove(id));
-                unlink(pending.put(id, kept));
-                link(kept);
+                unlink(pending.put(id, tracked));
+                link(tracked);
             }
         }
     }
@@ -361,55 +363,55 @@ final class Group {
         failureBytes -= failureBytes(dead.remove(id));
     }
 
-    private static long failureBytes(@Nullable TrackedEvent kept) {
-        return kept == null || kept.mark.failure().isEmpty()
+    private static long failureBytes(@Nullable TrackedEvent tracked) {
+        return tracked == null || tracked.state.failure().isEmpty()
                 ? 0
-                : 40 + 2L * kept.mark.failure().length();
+                : 40 + 2L * tracked.state.failure().length();
     }
 
-    private void link(TrackedEvent kept) {
-        if (!kept.isWaiting()) {
-            ConsumerState holder = holder(kept.mark.consumer());
-            holder.pending++;
-            holder.held += kept.mark.state() == State.HELD ? 1 : 0;
-            holder.recordTicket(kept.mark.ticket());
+    private void link(TrackedEvent tracked) {
+        if (!tracked.isWaiting()) {
+            ConsumerState consumerState = holder(tracked.state.consumer());
+            consumerState.pending++;
+            consumerState.held += tracked.state.state() == State.HELD ? 1 : 0;
+            consumerState.recordTicket(tracked.state.ticket());
         }
-        Set<TrackedEvent> queue = queue(kept);
+        Set<TrackedEvent> queue = queue(tracked);
         if (queue != null) {
-            queue.add(kept);
+            queue.add(tracked);
         }
-        firstScheduled = kept.isScheduled() ? null : firstScheduled;
+        firstScheduled = tracked.isScheduled() ? null : firstScheduled;
         if (keys != null) {
-            keys.add(kept);
-            countAbove(kept, kept.id.isAfter(position) ? 1 : 0);
+            keys.add(tracked);
+            countAbove(tracked, tracked.id.isAfter(position) ? 1 : 0);
         }
     }
 
-    private void unlink(@Nullable TrackedEvent kept) {
-        if (kept == null) {
+    private void unlink(@Nullable TrackedEvent tracked) {
+        if (tracked == null) {
             return;
         }
-        failureBytes -= failureBytes(kept);
-        if (!kept.isWaiting()) {
-            ConsumerState holder = holder(kept.mark.consumer());
-            holder.pending--;
-            holder.held -= kept.mark.state() == State.HELD ? 1 : 0;
-            holder.holdsAlone &= holder.held > 0;
+        failureBytes -= failureBytes(tracked);
+        if (!tracked.isWaiting()) {
+            ConsumerState consumerState = holder(tracked.state.consumer());
+            consumerState.pending--;
+            consumerState.held -= tracked.state.state() == State.HELD ? 1 : 0;
+            consumerState.holdsAlone &= consumerState.held > 0;
         }
-        Set<TrackedEvent> queue = queue(kept);
+        Set<TrackedEvent> queue = queue(tracked);
         if (queue != null) {
-            queue.remove(kept);
+            queue.remove(tracked);
         }
-        firstScheduled = kept.isScheduled() ? null : firstScheduled;
+        firstScheduled = tracked.isScheduled() ? null : firstScheduled;
         if (keys != null) {
-            keys.remove(kept);
-            countAbove(kept, kept.id.isAfter(position) ? -1 : 0);
+            keys.remove(tracked);
+            countAbove(tracked, tracked.id.isAfter(position) ? -1 : 0);
         }
     }
 
     /** Returns the set for the event's state; null if {@link #keys} decides when the event is due. */
-    private @Nullable Set<TrackedEvent> queue(TrackedEvent kept) {
-        return switch (kept.mark.state()) {
+    private @Nullable Set<TrackedEvent> queue(TrackedEvent tracked) {
+        return switch (tracked.state.state()) {
             case HELD -> held;
             case DELAYED -> delayed;
             case SCHEDULED -> scheduled;
@@ -420,23 +422,23 @@ final class Group {
     // ---- changes that aren't stored
 
     /** Restarts {@code ack_wait} for a held event. */
-    void extend(TrackedEvent kept) {
-        held.remove(kept);
-        kept.atMs = ports.nowMs();
-        held.add(kept);
+    void extend(TrackedEvent tracked) {
+        held.remove(tracked);
+        tracked.atMs = ports.nowMs();
+        held.add(tracked);
     }
 
     /** Makes delayed events due once their delay is over. */
     void endDelays() {
         long nowMs = ports.nowMs();
         while (!delayed.isEmpty() && delayed.first().atMs <= nowMs) {
-            TrackedEvent kept = delayed.first();
-            delayed.remove(kept);
-            kept.mark = kept.mark.due();
+            TrackedEvent tracked = delayed.first();
+            delayed.remove(tracked);
+            tracked.state = tracked.state.due();
             if (keys == null) {
-                due.add(kept);
+                due.add(tracked);
             } else {
-                keys.delayEnded(kept);
+                keys.delayEnded(tracked);
             }
         }
     }
@@ -444,11 +446,11 @@ final class Group {
     // ---- views
 
     /** The time at which an event is due, monotonic milliseconds; {@link Long#MAX_VALUE} for never. */
-    long dueAtMs(TrackedEvent kept) {
-        return switch (kept.mark.state()) {
-            case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : kept.atMs + settings.ackWaitMs();
-            case DELAYED, DUE -> kept.atMs;
-            case SCHEDULED -> ports.nowMs() + kept.dueMs - ports.clock().wallMs();
+    long dueAtMs(TrackedEvent tracked) {
+        return switch (tracked.state.state()) {
+            case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : tracked.atMs + settings.ackWaitMs();
+            case DELAYED, DUE -> tracked.atMs;
+            case SCHEDULED -> ports.nowMs() + tracked.dueMs - ports.clock().wallMs();
             case DEAD, WAITING -> Long.MAX_VALUE;
         };
     }
@@ -491,6 +493,6 @@ final class Group {
         to.add(name, new Change.Count(tally));
         consumers.keySet().forEach(consumer -> to.add(name, new Change.Join(consumer)));
         Stream.concat(pending.values().stream(), dead.values().stream())
-                .forEach(kept -> to.add(name, hold(kept, kept.mark)));
+                .forEach(tracked -> to.add(name, hold(tracked, tracked.state)));
     }
 }

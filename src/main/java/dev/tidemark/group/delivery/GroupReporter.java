@@ -31,27 +31,27 @@ final class GroupReporter {
     /** Longest wait for a key in metrics and overviews. */
     private static final long QUIET_KEY_MS = 250;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
     private final Ages ages;
     private long nextWatchMs = Long.MIN_VALUE;
     private boolean warns;
 
-    GroupReporter(JournaledGroups ledger, Group group) {
-        this.ledger = ledger;
+    GroupReporter(JournaledGroups journaled, Group group) {
+        this.journaled = journaled;
         this.group = group;
-        ages = new Ages(ledger, group);
+        ages = new Ages(journaled, group);
     }
 
     /**
      * Builds the group's status.
      *
-     * @param looked the position up to which there is nothing to deliver
+     * @param checked the position up to which there is nothing to deliver
      */
-    Future<GroupInfo> info(Position looked, boolean withConsumers) {
-        return ahead(looked, false)
+    Future<GroupInfo> info(Position checked, boolean withConsumers) {
+        return ahead(checked, false)
                 .compose(ahead -> info(ahead, withConsumers, false))
-                .compose(ledger::afterStored);
+                .compose(journaled::afterStored);
     }
 
     /**
@@ -63,9 +63,11 @@ final class GroupReporter {
     record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
 
     /** Reads the first event after a position. Never fails. */
-    Future<Ahead> ahead(Position looked, boolean quiet) {
-        GroupStream source = ledger.source;
-        return (quiet ? source.readWithoutWaking(looked) : source.above(looked).map(scan -> new Reads.Glance(scan, -1)))
+    Future<Ahead> ahead(Position checked, boolean quiet) {
+        GroupStream source = journaled.source;
+        return (quiet
+                        ? source.readWithoutWaking(checked)
+                        : source.above(checked).map(scan -> new Reads.Glance(scan, -1)))
                 .compose(glance -> Pages.first(source, Future.succeededFuture(glance.scan()))
                         .map(next -> new Ahead(next, glance.lastOrdinal())))
                 .otherwise(new Ahead(null, -1));
@@ -73,15 +75,17 @@ final class GroupReporter {
 
     /** The next event that a take could get; null if there is none. */
     private @Nullable Position nextId(Ahead ahead) {
-        return ahead.next == null || Objects.equals(ahead.next.id(), ledger.source.finish()) ? null : ahead.next.id();
+        return ahead.next == null || Objects.equals(ahead.next.id(), journaled.source.finish())
+                ? null
+                : ahead.next.id();
     }
 
     /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
-    void watch(Position looked) {
-        if ((warns || BlockageWarnings.isPossible(group)) && ledger.ports.nowMs() >= nextWatchMs) {
+    void watch(Position checked) {
+        if ((warns || BlockageWarnings.isPossible(group)) && journaled.ports.nowMs() >= nextWatchMs) {
             nextWatchMs = Long.MAX_VALUE;
-            ahead(looked, true).onSuccess(ahead -> {
-                nextWatchMs = ledger.ports.nowMs() + WATCH_MS;
+            ahead(checked, true).onSuccess(ahead -> {
+                nextWatchMs = journaled.ports.nowMs() + WATCH_MS;
                 updateHealth(nextId(ahead));
             });
         }
@@ -92,27 +96,27 @@ final class GroupReporter {
      * Takes} warns of a full group.
      */
     private void updateHealth(@Nullable Position next) {
-        if (ledger.has(group)) {
+        if (journaled.has(group)) {
             warn(BlockageWarnings.join(
                     next == null || group.roomToTrack() == 0 || group.settings.paused()
                             ? ""
-                            : BlockageWarnings.of(ledger, group, true, Map.of()),
-                    EarlyRemoval.of(ledger, group, next)));
+                            : BlockageWarnings.of(journaled, group, true, Map.of()),
+                    EarlyRemoval.of(journaled, group, next)));
         }
     }
 
     /** @param text empty to end the warning */
     void warn(String text) {
         if (!text.isEmpty()) {
-            ledger.ports.warnings().renew(subject(), text);
+            journaled.ports.warnings().renew(subject(), text);
         } else if (warns) {
-            ledger.ports.warnings().clear(subject());
+            journaled.ports.warnings().clear(subject());
         }
         warns = !text.isEmpty();
     }
 
     private String subject() {
-        return "the waiting jobs of " + ledger.id(group);
+        return "the waiting jobs of " + journaled.id(group);
     }
 
     /** Reads the due times and keys that the status needs, and then builds the status. */
@@ -122,7 +126,7 @@ final class GroupReporter {
         updateHealth(next);
         return (next == null ? Future.succeededFuture(0L) : ages.firstDueMs(next))
                 .compose(dueMs -> KeyTexts.of(
-                                ledger,
+                                journaled,
                                 group,
                                 queue == null ? List.of() : List.of(queue.first()),
                                 quiet ? QUIET_KEY_MS : KeyTexts.WAIT_MS)
@@ -131,8 +135,8 @@ final class GroupReporter {
 
     private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
         Pages.First next = ahead.next;
-        long lastOrdinal = Math.max(ahead.idleOrdinal, ledger.source.lastOrdinal());
-        Position finish = ledger.source.finish();
+        long lastOrdinal = Math.max(ahead.idleOrdinal, journaled.source.lastOrdinal());
+        Position finish = journaled.source.finish();
         Position id = nextId(ahead);
         Long behind = null;
         Long behindMs = null;
@@ -143,8 +147,8 @@ final class GroupReporter {
             behindMs = id == null ? 0 : ages.behindMs(id, firstDueMs);
         }
         return new GroupInfo(
-                ledger.id(group),
-                ledger.source.id().generation(),
+                journaled.id(group),
+                journaled.source.id().generation(),
                 group.settings,
                 group.position,
                 group.pending.size(),
@@ -175,7 +179,7 @@ final class GroupReporter {
                         : Math.max(
                                 0,
                                 group.scheduled.first().dueMs
-                                        - ledger.ports.clock().wallMs()),
+                                        - journaled.ports.clock().wallMs()),
                 firstDelivered(pending),
                 firstDelivered(pending.descendingMap()));
     }
@@ -187,7 +191,7 @@ final class GroupReporter {
         }
         NavigableMap<Position, TrackedEvent> pending = withOthers ? group.pending : new TreeMap<>();
         long above = group.pending.tailMap(group.position, false).values().stream()
-                .filter(kept -> kept.mark.state() == State.WAITING)
+                .filter(tracked -> tracked.state.state() == State.WAITING)
                 .count();
         return new GroupInfo.Waiting(
                 keys.waiting(),
@@ -198,8 +202,8 @@ final class GroupReporter {
 
     private static Position firstDelivered(Map<Position, TrackedEvent> events) {
         return events.values().stream()
-                .filter(kept -> !kept.isWaiting())
-                .map(kept -> kept.id)
+                .filter(tracked -> !tracked.isWaiting())
+                .map(tracked -> tracked.id)
                 .findFirst()
                 .orElse(Position.ZERO);
     }
@@ -209,7 +213,7 @@ final class GroupReporter {
         Position id = nextId(ahead);
         if (group.settings.paused()) {
             return BlockageWarnings.join(
-                    "the group is paused; set paused=false to go on", EarlyRemoval.of(ledger, group, id));
+                    "the group is paused; set paused=false to go on", EarlyRemoval.of(journaled, group, id));
         }
         if (next == null) {
             return "the stream can't be read now";
@@ -221,15 +225,15 @@ final class GroupReporter {
                 ? "events are missing, and on_gap is stop; move the group to go on"
                 : BlockageWarnings.join(
                         BlockageWarnings.wrongPath(group),
-                        BlockageWarnings.of(ledger, group, id != null, keys),
-                        BlockageWarnings.postponedTurn(ledger, group, id != null),
-                        BlockageWarnings.wrongTime(ledger, group),
-                        group.suspiciousTimes.warning(ledger, group),
-                        EarlyRemoval.of(ledger, group, id));
+                        BlockageWarnings.of(journaled, group, id != null, keys),
+                        BlockageWarnings.postponedTurn(journaled, group, id != null),
+                        BlockageWarnings.wrongTime(journaled, group),
+                        group.suspiciousTimes.warning(journaled, group),
+                        EarlyRemoval.of(journaled, group, id));
     }
 
     private List<GroupInfo.Consumer> consumers() {
-        long nowMs = ledger.ports.nowMs();
+        long nowMs = journaled.ports.nowMs();
         return group.consumers.entrySet().stream()
                 .filter(known -> !known.getKey().equals(Release.NOBODY))
                 .map(known -> new GroupInfo.Consumer(
@@ -239,38 +243,41 @@ final class GroupReporter {
     }
 
     PendingPage pending(PendingQuery query) {
-        long wallMs = ledger.ports.clock().wallMs();
+        long wallMs = journaled.ports.clock().wallMs();
         List<PendingPage.Event> events = (query.dead() ? group.dead : group.pending)
                 .tailMap(query.from(), true).values().stream()
-                        .takeWhile(kept -> !kept.id.isAfter(query.through()))
-                        .filter(kept ->
-                                query.consumer() == null || kept.mark.consumer().equals(query.consumer()))
-                        .filter(kept -> query.withWaiting() || !kept.isWaiting())
-                        .filter(kept -> kept.mark.isIdle(query.idleMsMin(), wallMs))
+                        .takeWhile(tracked -> !tracked.id.isAfter(query.through()))
+                        .filter(tracked -> query.consumer() == null
+                                || tracked.state.consumer().equals(query.consumer()))
+                        .filter(tracked -> query.withWaiting() || !tracked.isWaiting())
+                        .filter(tracked -> tracked.state.isIdle(query.idleMsMin(), wallMs))
                         .limit(query.limit() + 1L)
-                        .map(kept -> event(kept, wallMs))
+                        .map(tracked -> event(tracked, wallMs))
                         .toList();
         return new PendingPage(
-                ledger.source.id().generation(),
+                journaled.source.id().generation(),
                 events.subList(0, Math.min(events.size(), query.limit())),
                 events.size() > query.limit());
     }
 
-    private PendingPage.Event event(TrackedEvent kept, long wallMs) {
-        DeliveryState mark = kept.mark;
-        long dueAtMs = group.dueAtMs(kept);
+    private PendingPage.Event event(TrackedEvent tracked, long wallMs) {
+        DeliveryState state = tracked.state;
+        long dueAtMs = group.dueAtMs(tracked);
         return new PendingPage.Event(
-                kept.id,
-                mark.state(),
-                mark.consumer(),
-                mark.deliveries(),
-                mark.givenMs(),
-                kept.isWaiting() || (kept.dueMs != 0 && mark.givenMs() == 0) ? 0 : Math.max(0, wallMs - mark.givenMs()),
+                tracked.id,
+                state.state(),
+                state.consumer(),
+                state.deliveries(),
+                state.givenMs(),
+                tracked.isWaiting() || (tracked.dueMs != 0 && state.givenMs() == 0)
+                        ? 0
+                        : Math.max(0, wallMs - state.givenMs()),
                 dueAtMs == Long.MAX_VALUE
                         ? -1
-                        : Math.max(0, kept.isScheduled() ? kept.dueMs - wallMs : dueAtMs - ledger.ports.nowMs()),
-                mark.reason(),
-                mark.failure(),
+                        : Math.max(
+                                0, tracked.isScheduled() ? tracked.dueMs - wallMs : dueAtMs - journaled.ports.nowMs()),
+                state.reason(),
+                state.failure(),
                 null);
     }
 }

@@ -50,33 +50,33 @@ final class KeyQueues {
         this.due = due;
     }
 
-    void add(TrackedEvent kept) {
-        Queue queue = queues.computeIfAbsent(kept.key, first -> new Queue());
-        queue.events.put(kept.id, kept);
-        count(queue, kept, 1);
+    void add(TrackedEvent tracked) {
+        Queue queue = queues.computeIfAbsent(tracked.key, first -> new Queue());
+        queue.events.put(tracked.id, tracked);
+        count(queue, tracked, 1);
     }
 
-    void remove(TrackedEvent kept) {
-        Queue queue = queueOf(kept);
-        queue.events.remove(kept.id);
-        count(queue, kept, -1);
+    void remove(TrackedEvent tracked) {
+        Queue queue = queueOf(tracked);
+        queue.events.remove(tracked.id);
+        count(queue, tracked, -1);
         if (queue.events.isEmpty()) {
-            queues.remove(kept.key);
+            queues.remove(tracked.key);
         }
     }
 
     /** Reports that an event's delay is over. */
-    void delayEnded(TrackedEvent kept) {
-        offerFirst(queueOf(kept));
+    void delayEnded(TrackedEvent tracked) {
+        offerFirst(queueOf(tracked));
     }
 
-    private Queue queueOf(TrackedEvent kept) {
-        return Objects.requireNonNull(queues.get(kept.key));
+    private Queue queueOf(TrackedEvent tracked) {
+        return Objects.requireNonNull(queues.get(tracked.key));
     }
 
-    private void count(Queue queue, TrackedEvent kept, int step) {
-        queue.held += kept.mark.state() == State.HELD ? step : 0;
-        waiting += kept.mark.state() == State.WAITING ? step : 0;
+    private void count(Queue queue, TrackedEvent tracked, int step) {
+        queue.held += tracked.state.state() == State.HELD ? step : 0;
+        waiting += tracked.state.state() == State.WAITING ? step : 0;
         postponed -= queue.isPostponed ? 1 : 0;
         queue.isPostponed =
                 !queue.events.isEmpty() && queue.events.firstEntry().getValue().isScheduled();
@@ -88,7 +88,7 @@ final class KeyQueues {
         TrackedEvent first = queue.held > 0 || queue.events.isEmpty()
                 ? null
                 : queue.events.firstEntry().getValue();
-        TrackedEvent next = first == null || queue.isPostponed || first.mark.state() == State.DELAYED ? null : first;
+        TrackedEvent next = first == null || queue.isPostponed || first.state.state() == State.DELAYED ? null : first;
         if (next == queue.offered) {
             return;
         }

@@ -22,32 +22,32 @@ import java.util.Set;
  */
 final class KeySearch implements Search {
     private final Group group;
-    private final PendingActions verbs;
+    private final PendingActions actions;
     private final KeyQueues queues;
     private final KeyPath path;
-    private final WaitingEventCache copies;
+    private final WaitingEventCache eventCache;
 
-    KeySearch(Group group, PendingActions verbs, WaitingEventCache copies) {
+    KeySearch(Group group, PendingActions actions, WaitingEventCache eventCache) {
         this.group = group;
-        this.verbs = verbs;
-        this.copies = copies;
+        this.actions = actions;
+        this.eventCache = eventCache;
         queues = Objects.requireNonNull(group.keys);
         path = KeyPath.parse(Objects.requireNonNull(group.settings.orderKey()));
     }
 
     @Override
-    public boolean advance(ReadAhead feed, Take take, List<Gap> gaps) {
+    public boolean advance(ReadAhead readAhead, Take take, List<Gap> gaps) {
         Offer offer = Offer.of(group, take);
         Step step = new Step(offer, take);
         if (offer.room() == 0 || step.isFull()) {
             return false;
         }
-        if (feed.hasNews()) {
-            ReadAhead.Passed passed = feed.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            verbs.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), false);
+        if (readAhead.hasNews()) {
+            ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            actions.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), false);
             gaps.addAll(passed.gaps);
         }
-        return !feed.hasNews() && !step.isFull();
+        return !readAhead.hasNews() && !step.isFull();
     }
 
     /** Selects and collects the events that one call passes. */
@@ -64,8 +64,8 @@ final class KeySearch implements Search {
         Step(Offer offer, Take take) {
             eventsWanted = Math.max(1, take.max()) - offer.due().size();
             bytesWanted = Math.max(1, take.bytesMax());
-            for (TrackedEvent kept : offer.due()) {
-                Slice copy = copies.find(kept.id);
+            for (TrackedEvent tracked : offer.due()) {
+                Slice copy = eventCache.find(tracked.id);
                 bytesWanted -= copy == null ? 0 : copy.jsonBytes();
             }
         }
@@ -90,7 +90,7 @@ final class KeySearch implements Search {
             group.hasSeenKey |= key != KeyPath.NONE;
             ids.add(id);
             keys.add(key);
-            copies.add(id, new Slice(chunk, index, index + 1));
+            eventCache.add(id, new Slice(chunk, index, index + 1));
             return true;
         }
 
@@ -101,7 +101,7 @@ final class KeySearch implements Search {
             if (again != null) {
                 // After a move back, wait at an event that is still held. If it were passed now, its acknowledgement
                 // would cancel the repeated delivery.
-                return again.mark.state() != State.HELD;
+                return again.state.state() != State.HELD;
             }
             roomToKeep -= group.dead.containsKey(id) ? 0 : 1;
             return roomToPass >= 0 && roomToKeep >= 0;

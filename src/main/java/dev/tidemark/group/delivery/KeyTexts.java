@@ -22,32 +22,32 @@ final class KeyTexts {
     private static final int IDS_AT_ONCE = 100;
     private static final long BYTES_MAX = 16 << 20;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final KeyPath path;
     private final Map<Position, String> texts = new HashMap<>();
     private final Promise<Map<Position, String>> done = Promise.promise();
     private long bytes;
 
-    private KeyTexts(JournaledGroups ledger, KeyPath path) {
-        this.ledger = ledger;
+    private KeyTexts(JournaledGroups journaled, KeyPath path) {
+        this.journaled = journaled;
         this.path = path;
     }
 
     /** Reads the keys of these events, whose ids must be sorted. Never fails. */
-    static Future<Map<Position, String>> of(JournaledGroups ledger, Group group, List<Position> ids, long waitMs) {
+    static Future<Map<Position, String>> of(JournaledGroups journaled, Group group, List<Position> ids, long waitMs) {
         String path = group.settings.orderKey();
         if (path == null || ids.isEmpty()) {
             return Future.succeededFuture(Map.of());
         }
-        KeyTexts keys = new KeyTexts(ledger, KeyPath.parse(path));
-        Runnable cancel = ledger.ports.loop().schedule(waitMs, keys::end);
+        KeyTexts keys = new KeyTexts(journaled, KeyPath.parse(path));
+        Runnable cancel = journaled.ports.loop().schedule(waitMs, keys::end);
         keys.read(ids);
         return keys.done.future().andThen(ended -> cancel.run());
     }
 
-    static Future<PendingPage> addTo(PendingPage page, JournaledGroups ledger, Group group) {
+    static Future<PendingPage> addTo(PendingPage page, JournaledGroups journaled, Group group) {
         return of(
-                        ledger,
+                        journaled,
                         group,
                         page.events().stream().map(PendingPage.Event::id).toList(),
                         WAIT_MS)
@@ -64,15 +64,16 @@ final class KeyTexts {
             end();
             return;
         }
-        ledger.withPage(
+        journaled
+                .withPage(
                         0,
                         false,
-                        room -> Fetch.quietly(ledger, ids.subList(0, Math.min(IDS_AT_ONCE, ids.size())), room))
-                .onFailure(away -> end())
+                        room -> Fetch.quietly(journaled, ids.subList(0, Math.min(IDS_AT_ONCE, ids.size())), room))
+                .onFailure(unreachable -> end())
                 .onSuccess(found -> {
                     found.events.forEach((id, event) -> note(id, event.chunk(), event.from()));
                     List<Position> rest = ids.subList(found.events.size() + found.gone.size(), ids.size());
-                    ledger.ports.loop().postSlice(() -> read(rest));
+                    journaled.ports.loop().postSlice(() -> read(rest));
                 });
     }
 

@@ -20,34 +20,34 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
 
     static Offer of(Group group, Take take) {
         GroupSettings settings = group.settings;
-        ConsumerState holder = group.consumers.get(take.consumer());
-        int held = holder == null ? 0 : holder.held;
+        ConsumerState consumerState = group.consumers.get(take.consumer());
+        int held = consumerState == null ? 0 : consumerState.held;
         if (settings.ordered() && (group.held.size() > held || !group.delayed.isEmpty())) {
             return NOTHING;
         }
         boolean oneByOne = settings.ordered() || take.mode() == Take.Mode.AHEAD;
-        if (oneByOne && holder != null && holder.holdsAlone) {
+        if (oneByOne && consumerState != null && consumerState.holdsAlone) {
             return NOTHING;
         }
         int room = room(group, take);
         List<TrackedEvent> due = new ArrayList<>();
-        for (TrackedEvent kept : group.due) {
+        for (TrackedEvent tracked : group.due) {
             // After a move back, a due event above the position waits until the position reaches it. A group without
             // keys delivers it early if there is no room for new events, because the group would be stuck otherwise.
-            if ((room > 0 || group.keys != null) && kept.id.isAfter(group.position)) {
+            if ((room > 0 || group.keys != null) && tracked.id.isAfter(group.position)) {
                 break;
             }
-            if (group.followsPostponed(kept)) {
+            if (group.followsPostponed(tracked)) {
                 break;
             }
-            boolean alone = group.goesAlone(kept);
+            boolean alone = group.goesAlone(tracked);
             if (alone && due.isEmpty()) {
-                return oneByOne && held > 0 ? NOTHING : new Offer(List.of(kept), true, 0);
+                return oneByOne && held > 0 ? NOTHING : new Offer(List.of(tracked), true, 0);
             }
             if (alone || due.size() >= Math.max(1, take.max())) {
                 return new Offer(due, false, 0);
             }
-            due.add(kept);
+            due.add(tracked);
         }
         return new Offer(due, false, room);
     }

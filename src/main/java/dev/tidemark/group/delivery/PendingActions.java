@@ -46,25 +46,25 @@ final class PendingActions {
      */
     private static final int CONSUMERS_ASSURED = 16;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
 
-    PendingActions(JournaledGroups ledger, Group group) {
-        this.ledger = ledger;
+    PendingActions(JournaledGroups journaled, Group group) {
+        this.journaled = journaled;
         this.group = group;
     }
 
     void change(Change change) {
-        ledger.change(group.name, change);
+        journaled.change(group.name, change);
     }
 
-    void mark(TrackedEvent kept, DeliveryState mark) {
-        change(group.hold(kept, mark));
+    void mark(TrackedEvent tracked, DeliveryState state) {
+        change(group.hold(tracked, state));
     }
 
     /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
-    void force(Position id, DeliveryState mark) {
-        change(new Change.SetState(mark, List.of(id), List.of()));
+    void force(Position id, DeliveryState state) {
+        change(new Change.SetState(state, List.of(id), List.of()));
         count(1, 0, 0, 0);
     }
 
@@ -77,12 +77,13 @@ final class PendingActions {
         if (group.keys != null) {
             throw new Problem(
                     Problem.Kind.CONFLICT,
-                    option + " would break the order of " + ledger.id(group) + ", which has order_key; leave it out");
+                    option + " would break the order of " + journaled.id(group)
+                            + ", which has order_key; leave it out");
         }
         if (group.settings.delayMs() > 0 || group.settings.dueAt() != null) {
             throw new Problem(
                     Problem.Kind.CONFLICT,
-                    option + " isn't allowed in " + ledger.id(group) + ", whose events are due later; leave it out");
+                    option + " isn't allowed in " + journaled.id(group) + ", whose events are due later; leave it out");
         }
     }
 
@@ -135,7 +136,7 @@ final class PendingActions {
         if (group.consumers.containsKey(consumer)) {
             return;
         }
-        ClientMemory memory = ledger.ports.memory();
+        ClientMemory memory = journaled.ports.memory();
         long quota = memory.quota(MemoryUse.CONSUMERS);
         long needed = GroupLimits.consumerBytes(consumer);
         long surplus = memory.bytes(MemoryUse.CONSUMERS)
@@ -168,9 +169,9 @@ final class PendingActions {
             }
             change(new Change.Join(consumer));
         }
-        ConsumerState holder = Objects.requireNonNull(group.consumers.get(consumer));
-        holder.seenMs = ledger.ports.nowMs();
-        return holder;
+        ConsumerState consumerState = Objects.requireNonNull(group.consumers.get(consumer));
+        consumerState.seenMs = journaled.ports.nowMs();
+        return consumerState;
     }
 
     /** Removes a consumer, and forgets its pending events. Returns their number. */
@@ -178,7 +179,8 @@ final class PendingActions {
         if (!group.consumers.containsKey(consumer)) {
             return 0;
         }
-        List<Position> own = pendingOf(consumer).stream().map(kept -> kept.id).toList();
+        List<Position> own =
+                pendingOf(consumer).stream().map(tracked -> tracked.id).toList();
         forget(own);
         count(0, own.size(), 0, 0);
         change(new Change.Leave(consumer));
@@ -187,18 +189,19 @@ final class PendingActions {
 
     private List<TrackedEvent> pendingOf(String consumer) {
         return group.pending.values().stream()
-                .filter(kept -> !kept.isWaiting() && kept.mark.consumer().equals(consumer))
+                .filter(tracked ->
+                        !tracked.isWaiting() && tracked.state.consumer().equals(consumer))
                 .toList();
     }
 
     /** Forgets a consumer that holds nothing. Its events stay pending. */
     private void dismiss(String consumer) {
-        ConsumerState holder = group.consumers.get(consumer);
-        if (holder == null) {
+        ConsumerState consumerState = group.consumers.get(consumer);
+        if (consumerState == null) {
             return;
         }
-        if (holder.pending > 0) {
-            pendingOf(consumer).forEach(kept -> mark(kept, kept.mark.ofNobody()));
+        if (consumerState.pending > 0) {
+            pendingOf(consumer).forEach(tracked -> mark(tracked, tracked.state.ofNobody()));
         }
         change(new Change.Leave(consumer));
     }
@@ -229,16 +232,16 @@ final class PendingActions {
     }
 
     Gap gapOf(Position id, Gap.Reason reason) {
-        return new Gap(ledger.source.id().generation().lastBelow(id), id, reason, 1);
+        return new Gap(journaled.source.id().generation().lastBelow(id), id, reason, 1);
     }
 
     /** Builds the error for a group that is stopped by the loss of a pending event. */
     Problem stoppedByPending(Gap gone) {
         return stopped(
-                "the pending event " + ledger.source.id().generation().idText(gone.to()) + " is missing",
+                "the pending event " + journaled.source.id().generation().idText(gone.to()) + " is missing",
                 gone.reason(),
                 "to go on, move the group to its own position, "
-                        + ledger.source.id().generation().idText(group.position),
+                        + journaled.source.id().generation().idText(group.position),
                 group.position);
     }
 
@@ -247,16 +250,17 @@ final class PendingActions {
      */
     Problem stopped(String cause, Gap.Reason reason, String advice, Position cursor) {
         String text = cause + " (" + reason.text() + "), and on_gap is stop; " + advice;
-        ledger.ports.warnings().warn(ledger.id(group), text, Warnings.STATE_MS);
-        return new Problem(Problem.Kind.EXPIRED, ledger.id(group) + ": " + text)
+        journaled.ports.warnings().warn(journaled.id(group), text, Warnings.STATE_MS);
+        return new Problem(Problem.Kind.EXPIRED, journaled.id(group) + ": " + text)
                 .with("reason", reason.text())
-                .with("cursor", new Cursor(ledger.source.id().generation(), cursor).toString());
+                .with("cursor", new Cursor(journaled.source.id().generation(), cursor).toString());
     }
 
     void warnOfLoss() {
-        ledger.ports
+        journaled
+                .ports
                 .warnings()
-                .warn(ledger.id(group), "events were gone before the group was done with them", Warnings.LOSS_MS);
+                .warn(journaled.id(group), "events were gone before the group was done with them", Warnings.LOSS_MS);
     }
 
     /** Applies all time-outs that have passed: of delays, of {@code ack_wait}, and of scheduled events. */
@@ -274,13 +278,13 @@ final class PendingActions {
             return;
         }
         int room = group.roomToWake();
-        long wallMs = ledger.ports.clock().wallMs();
+        long wallMs = journaled.ports.clock().wallMs();
         while (!group.scheduled.isEmpty()) {
             TrackedEvent first = group.scheduled.first();
             if (first.dueMs < 0) {
-                mark(first, first.mark.failed(DueTime.fault(first.dueMs)).dead("due_at"));
+                mark(first, first.state.failed(DueTime.fault(first.dueMs)).dead("due_at"));
             } else if (first.dueMs <= wallMs && room > 0) {
-                mark(first, first.mark.due());
+                mark(first, first.state.due());
                 group.outdatesFeed |= first.id.isAfter(group.position);
                 // Count the room again at its end, because an event that isn't the first of its key has used none.
                 room = room > 1 ? room - 1 : group.roomToWake();
@@ -291,15 +295,15 @@ final class PendingActions {
     }
 
     private void endWaits() {
-        long nowMs = ledger.ports.nowMs();
+        long nowMs = journaled.ports.nowMs();
         if (group.nextDueMs() > nowMs) {
             return;
         }
         group.endDelays();
         List<TrackedEvent> over = group.held.stream()
-                .takeWhile(kept -> group.dueAtMs(kept) <= nowMs)
+                .takeWhile(tracked -> group.dueAtMs(tracked) <= nowMs)
                 .toList();
-        makeDueAgain(over, kept -> 0);
+        makeDueAgain(over, tracked -> 0);
     }
 
     /**
@@ -307,39 +311,39 @@ final class PendingActions {
      * events get the same delay.
      */
     private void makeDueAgain(List<TrackedEvent> events, ToLongFunction<TrackedEvent> delayMs) {
-        long wallMs = ledger.ports.clock().wallMs();
+        long wallMs = journaled.ports.clock().wallMs();
         long longestMs = -1;
-        for (TrackedEvent kept : events) {
-            if (group.isUsedUp(kept)) {
-                markDead(kept);
+        for (TrackedEvent tracked : events) {
+            if (group.isUsedUp(tracked)) {
+                markDead(tracked);
             } else if (group.settings.ordered()) {
-                longestMs = Math.max(longestMs, delayMs.applyAsLong(kept));
+                longestMs = Math.max(longestMs, delayMs.applyAsLong(tracked));
             } else {
-                delay(kept, wallMs, delayMs.applyAsLong(kept));
+                delay(tracked, wallMs, delayMs.applyAsLong(tracked));
             }
         }
         if (longestMs >= 0) {
-            for (TrackedEvent kept : List.copyOf(group.held)) {
-                delay(kept, wallMs, longestMs);
+            for (TrackedEvent tracked : List.copyOf(group.held)) {
+                delay(tracked, wallMs, longestMs);
             }
         }
     }
 
     /** Makes a dead letter of an event that has used up its deliveries. */
-    void markDead(TrackedEvent kept) {
-        mark(kept, kept.mark.dead(USED_UP));
+    void markDead(TrackedEvent tracked) {
+        mark(tracked, tracked.state.dead(USED_UP));
     }
 
-    private void delay(TrackedEvent kept, long wallMs, long delayMs) {
-        mark(kept, delayMs == 0 ? kept.mark.due() : kept.mark.delayedUntil(wallMs + delayMs));
+    private void delay(TrackedEvent tracked, long wallMs, long delayMs) {
+        mark(tracked, delayMs == 0 ? tracked.state.due() : tracked.state.delayedUntil(wallMs + delayMs));
     }
 
     /** Makes the events of a take due, as if they had never been delivered. */
     void withdraw(String consumer, long ticket) {
         List<TrackedEvent> given = group.held.stream()
-                .filter(kept -> kept.mark.ticket() == ticket && kept.isHeldBy(consumer))
+                .filter(tracked -> tracked.state.ticket() == ticket && tracked.isHeldBy(consumer))
                 .toList();
-        given.forEach(kept -> mark(kept, kept.mark.untried()));
+        given.forEach(tracked -> mark(tracked, tracked.state.untried()));
     }
 
     /**
@@ -351,14 +355,14 @@ final class PendingActions {
         if (release.forces()) {
             refuseWithKeys("FORCE");
         }
-        long wallMs = ledger.ports.clock().wallMs();
+        long wallMs = journaled.ports.clock().wallMs();
         List<Position> released = new ArrayList<>();
         for (Position id : release.ids()) {
-            TrackedEvent kept = group.pending.get(id);
-            if (kept != null && !kept.isWaiting() && group.mayDeliver(kept)) {
-                DeliveryState before = kept.mark;
+            TrackedEvent tracked = group.pending.get(id);
+            if (tracked != null && !tracked.isWaiting() && group.mayDeliver(tracked)) {
+                DeliveryState before = tracked.state;
                 mark(
-                        kept,
+                        tracked,
                         before.heldBy(
                                 Release.NOBODY, release.deliveriesAfter(before.deliveries()), before.givenMs(), 0));
                 released.add(id);
@@ -373,29 +377,29 @@ final class PendingActions {
                 released.stream()
                         .distinct()
                         .map(id -> Objects.requireNonNull(group.pending.get(id)))
-                        .filter(kept -> release.cause() != Release.Cause.HOPELESS || group.isUsedUp(kept))
+                        .filter(tracked -> release.cause() != Release.Cause.HOPELESS || group.isUsedUp(tracked))
                         .toList(),
-                kept -> 0);
+                tracked -> 0);
         return released.size();
     }
 
     Groups.Settled settle(Settle settle) {
-        ConsumerState holder = group.consumers.get(settle.consumer());
-        if (holder != null) {
-            holder.seenMs = ledger.ports.nowMs();
+        ConsumerState consumerState = group.consumers.get(settle.consumer());
+        if (consumerState != null) {
+            consumerState.seenMs = journaled.ports.nowMs();
         }
         List<Position> ids = settle.ids() == null
                 ? Stream.concat(
                                 group.dead.values().stream(),
-                                group.delayed.stream().filter(kept -> settle.endsDelays()))
-                        .map(kept -> kept.id)
+                                group.delayed.stream().filter(tracked -> settle.endsDelays()))
+                        .map(tracked -> tracked.id)
                         .toList()
                 : settle.ids();
         Set<TrackedEvent> found = new LinkedHashSet<>();
         List<Position> ignored = new ArrayList<>();
         for (Position id : ids) {
-            TrackedEvent kept = target(settle, id);
-            if (kept == null || !found.add(kept)) {
+            TrackedEvent tracked = target(settle, id);
+            if (tracked == null || !found.add(tracked)) {
                 ignored.add(id);
             }
         }
@@ -412,24 +416,26 @@ final class PendingActions {
             }
             case POSTPONE -> postpone(found, Objects.requireNonNull(settle.delayMs()));
             case EXTEND -> found.forEach(group::extend);
-            case REJECT -> found.forEach(kept -> mark(kept, kept.mark.dead(reason)));
+            case REJECT -> found.forEach(tracked -> mark(tracked, tracked.state.dead(reason)));
             case RETRY -> found.forEach(this::retry);
         }
         return new Groups.Settled(found.size(), ignored, 0);
     }
 
-    private void retry(TrackedEvent kept) {
-        if (kept.isScheduled()) {
-            bringForward(kept);
+    private void retry(TrackedEvent tracked) {
+        if (tracked.isScheduled()) {
+            bringForward(tracked);
         } else {
-            mark(kept, kept.mark.state() == State.DEAD ? kept.mark.dueWith(0) : kept.mark.due());
+            mark(tracked, tracked.state.state() == State.DEAD ? tracked.state.dueWith(0) : tracked.state.due());
         }
     }
 
     /** Makes a scheduled event's due time now. The event still needs room in {@code max_pending}. */
-    void bringForward(TrackedEvent kept) {
+    void bringForward(TrackedEvent tracked) {
         change(group.hold(
-                kept, kept.mark, Math.min(kept.dueMs, ledger.ports.clock().wallMs())));
+                tracked,
+                tracked.state,
+                Math.min(tracked.dueMs, journaled.ports.clock().wallMs())));
     }
 
     private Groups.Settled releaseHeld(Settle settle, Set<TrackedEvent> found, List<Position> ignored) {
@@ -437,16 +443,18 @@ final class PendingActions {
         List<TrackedEvent> rest = settle.rest() == Settle.Rest.STAYS
                 ? List.of()
                 : group.held.stream()
-                        .filter(kept -> kept.isHeldBy(settle.consumer()) && !found.contains(kept))
+                        .filter(tracked -> tracked.isHeldBy(settle.consumer()) && !found.contains(tracked))
                         .toList();
-        rest.forEach(kept -> mark(kept, kept.mark.untried()));
+        rest.forEach(tracked -> mark(tracked, tracked.state.untried()));
         if (settle.untried()) {
             makeDueUntried(found);
         } else {
             Long delayMs = settle.delayMs();
             makeDueAgain(
-                    found.stream().map(kept -> failed(kept, settle.reason())).toList(),
-                    kept -> delayMs == null ? growingDelayMs(kept) : delayMs);
+                    found.stream()
+                            .map(tracked -> failed(tracked, settle.reason()))
+                            .toList(),
+                    tracked -> delayMs == null ? growingDelayMs(tracked) : delayMs);
         }
         if (settle.rest() == Settle.Rest.LEAVES_FOR_GOOD) {
             dismiss(settle.consumer());
@@ -457,8 +465,8 @@ final class PendingActions {
 
     /** Makes events due without counting their delivery. In an ordered group, later held events become due too. */
     private void makeDueUntried(Set<TrackedEvent> events) {
-        events.forEach(kept -> mark(kept, kept.mark.untried()));
-        heldAfter(events).forEach(kept -> mark(kept, kept.mark.due()));
+        events.forEach(tracked -> mark(tracked, tracked.state.untried()));
+        heldAfter(events).forEach(tracked -> mark(tracked, tracked.state.due()));
     }
 
     /**
@@ -466,14 +474,14 @@ final class PendingActions {
      * count either.
      */
     private void postpone(Set<TrackedEvent> events, long delayMs) {
-        long dueMs = ledger.ports.clock().wallMs() + delayMs;
-        events.forEach(kept -> change(group.hold(kept, kept.mark.postponed(), dueMs)));
+        long dueMs = journaled.ports.clock().wallMs() + delayMs;
+        events.forEach(tracked -> change(group.hold(tracked, tracked.state.postponed(), dueMs)));
         events.stream()
-                .map(kept -> kept.id)
+                .map(tracked -> tracked.id)
                 .filter(id -> !id.isAfter(group.erasureCheckedThrough))
                 .forEach(group.mayBeErased::add);
-        group.outdatesFeed |= events.stream().anyMatch(kept -> kept.id.isAfter(group.position));
-        heldAfter(events).forEach(kept -> mark(kept, kept.mark.untried()));
+        group.outdatesFeed |= events.stream().anyMatch(tracked -> tracked.id.isAfter(group.position));
+        heldAfter(events).forEach(tracked -> mark(tracked, tracked.state.untried()));
     }
 
     /**
@@ -484,8 +492,8 @@ final class PendingActions {
         if (!group.settings.ordered()) {
             return List.of();
         }
-        Position first = events.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min);
-        return group.held.stream().filter(kept -> kept.id.isAfter(first)).toList();
+        Position first = events.stream().map(tracked -> tracked.id).reduce(Position.MAX, Position::min);
+        return group.held.stream().filter(tracked -> tracked.id.isAfter(first)).toList();
     }
 
     /** True if a call would postpone an event now. */
@@ -495,30 +503,33 @@ final class PendingActions {
     }
 
     /** Records the reason of a failure, unless pending events have used up their memory. Returns the updated event. */
-    private TrackedEvent failed(TrackedEvent kept, String why) {
+    private TrackedEvent failed(TrackedEvent tracked, String why) {
         if (!why.isEmpty()
-                && !why.equals(kept.mark.failure())
-                && ledger.ports.trackedEvents() < GroupLimits.PROCESS_TRACKED_MAX) {
-            mark(kept, kept.mark.failed(why));
+                && !why.equals(tracked.state.failure())
+                && journaled.ports.trackedEvents() < GroupLimits.PROCESS_TRACKED_MAX) {
+            mark(tracked, tracked.state.failed(why));
         }
-        return Objects.requireNonNull(group.pending.get(kept.id));
+        return Objects.requireNonNull(group.pending.get(tracked.id));
     }
 
     /** Returns the event with that id if the verb applies to it; otherwise null. */
     private @Nullable TrackedEvent target(Settle settle, Position id) {
-        TrackedEvent kept = group.pending.get(id);
+        TrackedEvent tracked = group.pending.get(id);
         return switch (settle.verb()) {
-            case ACK -> kept == null ? group.dead.get(id) : kept;
+            case ACK -> tracked == null ? group.dead.get(id) : tracked;
             case RETRY ->
-                settle.endsDelays() && kept != null && (kept.mark.state() == State.DELAYED || kept.isScheduled())
-                        ? kept
+                settle.endsDelays()
+                                && tracked != null
+                                && (tracked.state.state() == State.DELAYED || tracked.isScheduled())
+                        ? tracked
                         : group.dead.get(id);
-            case RELEASE, EXTEND, REJECT, POSTPONE -> kept != null && kept.isHeldBy(settle.consumer()) ? kept : null;
+            case RELEASE, EXTEND, REJECT, POSTPONE ->
+                tracked != null && tracked.isHeldBy(settle.consumer()) ? tracked : null;
         };
     }
 
-    private static long growingDelayMs(TrackedEvent kept) {
-        long doublings = Math.max(0, Math.min(kept.mark.deliveries() - 1, 20));
+    private static long growingDelayMs(TrackedEvent tracked) {
+        long doublings = Math.max(0, Math.min(tracked.state.deliveries() - 1, 20));
         return Math.min(DELAY_MS_LAST, DELAY_MS_FIRST << doublings);
     }
 }

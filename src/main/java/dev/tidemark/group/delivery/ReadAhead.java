@@ -292,8 +292,8 @@ final class ReadAhead {
         boolean repeats =
                 !group.scheduled.isEmpty() && !all.isEmpty() && !all.first().isAfter(group.pending.lastKey());
         for (int i = from; repeats && i < all.to(); i++) {
-            TrackedEvent kept = group.pending.get(chunk.position(i));
-            if (kept != null && kept.isScheduled()) {
+            TrackedEvent tracked = group.pending.get(chunk.position(i));
+            if (tracked != null && tracked.isScheduled()) {
                 addKept(new Slice(chunk, from, i));
                 skip(new Slice(chunk, i, i + 1), 0);
                 from = i + 1;
@@ -308,7 +308,7 @@ final class ReadAhead {
      */
     private Position endOfTurn() {
         return group.settings.ordered()
-                ? group.scheduled.stream().map(kept -> kept.id).reduce(Position.MAX, Position::min)
+                ? group.scheduled.stream().map(tracked -> tracked.id).reduce(Position.MAX, Position::min)
                 : Position.MAX;
     }
 

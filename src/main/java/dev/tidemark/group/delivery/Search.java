@@ -11,5 +11,5 @@ interface Search {
      *
      * @param gaps receives the gaps that are passed. A take with {@code max} 0 passes none
      */
-    boolean advance(ReadAhead feed, Take take, List<Gap> gaps);
+    boolean advance(ReadAhead readAhead, Take take, List<Gap> gaps);
 }

@@ -50,7 +50,7 @@ public final class ShardGroups implements Groups {
     private final GroupStore store;
     private final List<GroupPorts> lanes;
     private final CallerContext callers;
-    private final Warnings notices;
+    private final Warnings warnings;
     private final PendingPreload preload;
 
     /** Each entry is used only on the event loop of its stream. */
@@ -76,10 +76,10 @@ public final class ShardGroups implements Groups {
             Set<Supplier<Future<Void>>> counts) {
         this.store = store;
         this.callers = callers;
-        notices = new Warnings(clock);
+        warnings = new Warnings(clock);
         unloaded = new UnloadedGroups(clock);
         lanes = loops.stream()
-                .map(loop -> new GroupPorts(loop, clock, memory, notices))
+                .map(loop -> new GroupPorts(loop, clock, memory, warnings))
                 .toList();
         preload = new PendingPreload(
                 counts,
@@ -97,7 +97,7 @@ public final class ShardGroups implements Groups {
 
     /** Warnings for the health check. */
     public List<String> warnings() {
-        return notices.current();
+        return warnings.current();
     }
 
     /** Reports that a stream or its journal may have been deleted, or that another stream may have its name. */
@@ -122,10 +122,10 @@ public final class ShardGroups implements Groups {
         }
         StreamGroups groups = known.result();
         long calls = groups.calls();
-        groups.list(true).onSuccess(figures -> {
+        groups.list(true).onSuccess(metrics -> {
             if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
                 groups.close(whyEnded(stream));
-                unloaded.add(stream, figures);
+                unloaded.add(stream, metrics);
                 // Check again, because a stream that woke meanwhile found no entry to remove.
                 if (!store.isIdle(stream)) {
                     unloaded.remove(stream);
@@ -266,7 +266,7 @@ public final class ShardGroups implements Groups {
         String text = "they can't be loaded: " + failure.getMessage();
         if (failure instanceof Problem problem && problem.kind() == Problem.Kind.DAMAGED) {
             text += "; restore a backup, or delete all groups of the stream and create them again";
-            notices.warn(subject, text, Warnings.STATE_MS);
+            warnings.warn(subject, text, Warnings.STATE_MS);
         }
         return Problem.unavailable(Problem.Stored.NO, subject + ": " + text).causedBy(failure);
     }
@@ -328,7 +328,7 @@ public final class ShardGroups implements Groups {
     public Future<Void> deleteAll(StreamName stream) {
         return onLoop(stream, source -> {
             JournalLog log = store.journal(stream);
-            notices.clear("the groups of stream '" + stream + "'");
+            warnings.clear("the groups of stream '" + stream + "'");
             return log == null ? Future.succeededFuture() : log.delete().andThen(done -> dropIfOutdated(stream));
         });
     }

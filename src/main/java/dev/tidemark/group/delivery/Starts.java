@@ -28,10 +28,10 @@ final class Starts {
     /**
      * A resolved start.
      *
-     * @param place the change that moves a group there
+     * @param set the change that moves a group there
      * @param known the gaps that the group starts inside, and that it won't report
      */
-    record Found(Change.SetPosition place, List<KnownGap> known) {}
+    record Found(Change.SetPosition set, List<KnownGap> known) {}
 
     static Future<Found> find(GroupStream source, Start start) {
         return source.open().compose(opened -> {

@@ -60,7 +60,7 @@ final class StreamGroups {
     /** Most reads that run at the same time for one list of groups. */
     private static final int LIST_READS = 8;
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final JournalLog log;
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
@@ -75,26 +75,26 @@ final class StreamGroups {
      */
     private @Nullable Future<Void> marking;
 
-    private record Parts(Group group, PendingActions verbs, Takes takes, GroupReporter views) {}
+    private record Parts(Group group, PendingActions actions, Takes takes, GroupReporter reporter) {}
 
-    StreamGroups(JournaledGroups ledger, JournalLog log) {
-        this.ledger = ledger;
+    StreamGroups(JournaledGroups journaled, JournalLog log) {
+        this.journaled = journaled;
         this.log = log;
         // Mark the format again, because the journal's stream record may have been restored from an older copy than its
         // events.
         var unused = log.markFormat(
-                ledger.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
-        for (Group group : ledger.groups()) {
+                journaled.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
+        for (Group group : journaled.groups()) {
             // Pending events with a key or due time show that the path is right, even if the next events lack it.
             group.hasSeenKey = group.keys == null
                     ? !group.scheduled.isEmpty()
-                    : group.pending.values().stream().anyMatch(kept -> kept.key != KeyPath.NONE);
+                    : group.pending.values().stream().anyMatch(tracked -> tracked.key != KeyPath.NONE);
         }
     }
 
     /** False if the stream or the journal was deleted since the load. */
     boolean isCurrent() {
-        return ledger.source.exists() && log.exists();
+        return journaled.source.exists() && log.exists();
     }
 
     /** Runs a call, and counts it. */
@@ -106,7 +106,7 @@ final class StreamGroups {
 
     /** Number of waiting or scheduled events that a take may add to a group, besides those that it delivers. */
     int waitingMax(GroupId id) {
-        Group group = ledger.find(id.name());
+        Group group = journaled.find(id.name());
         return group == null
                 ? 0
                 : group.settings.dueAt() == null ? group.settings.waitingMax() : GroupLimits.TRACKED_MAX;
@@ -121,37 +121,37 @@ final class StreamGroups {
      */
     boolean canUnload() {
         return underWay.get() == 0
-                && ledger.journal.stored().succeeded()
-                && ledger.groups().stream()
+                && journaled.journal.stored().succeeded()
+                && journaled.groups().stream()
                         .allMatch(group ->
                                 // A group with a delay stays loaded, because a saved status can't show when its next
                                 // event becomes overdue.
                                 group.trackedCount() == 0
                                         && group.settings.delayMs() == 0
-                                        && !group.suspiciousTimes.isWarning(ledger.ports.nowMs()));
+                                        && !group.suspiciousTimes.isWarning(journaled.ports.nowMs()));
     }
 
     void close(Problem why) {
-        ledger.close(why);
+        journaled.close(why);
         used.values().forEach(parts -> parts.takes.close(why));
         used.clear();
     }
 
     private Parts parts(Group group) {
         Parts parts = used.computeIfAbsent(group.name, first -> {
-            PendingActions verbs = new PendingActions(ledger, group);
-            GroupReporter views = new GroupReporter(ledger, group);
-            return new Parts(group, verbs, new Takes(ledger, group, verbs, views), views);
+            PendingActions actions = new PendingActions(journaled, group);
+            GroupReporter reporter = new GroupReporter(journaled, group);
+            return new Parts(group, actions, new Takes(journaled, group, actions, reporter), reporter);
         });
-        parts.verbs.expire();
+        parts.actions.expire();
         return parts;
     }
 
     /** Runs a call for an existing group, and then serves the waiting takes that the call may have unblocked. */
     private <T> Future<T> with(GroupId id, Function<Parts, Future<T>> call) {
-        Group group = ledger.find(id.name());
-        if (group == null || !ledger.has(group)) {
-            return ledger.journal.stored().compose(stored -> Future.failedFuture(id.absent()));
+        Group group = journaled.find(id.name());
+        if (group == null || !journaled.has(group)) {
+            return journaled.journal.stored().compose(stored -> Future.failedFuture(id.absent()));
         }
         Parts parts = parts(group);
         Future<T> result = call.apply(parts);
@@ -162,12 +162,12 @@ final class StreamGroups {
     // ---- groups
 
     Future<List<GroupInfo>> list() {
-        return listing(ledger.groups().size(), () -> list(false));
+        return listing(journaled.groups().size(), () -> list(false));
     }
 
     /** Lists the groups, and leaves an idle stream idle. */
     Future<List<GroupInfo>> glance() {
-        return listing(ledger.groups().size(), () -> list(true));
+        return listing(journaled.groups().size(), () -> list(true));
     }
 
     /** @param quiet true for metrics, which must not wake the stream */
@@ -175,58 +175,59 @@ final class StreamGroups {
         Map<Position, Future<GroupReporter.Ahead>> reads = new HashMap<>();
         List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
         List<Future<GroupInfo>> all = new ArrayList<>();
-        for (Group group : List.copyOf(ledger.groups())) {
+        for (Group group : List.copyOf(journaled.groups())) {
             Parts parts = parts(group);
-            Future<GroupReporter.Ahead> ahead = reads.computeIfAbsent(parts.takes.skippedThrough(), looked -> {
-                Future<GroupReporter.Ahead> read = turns.remove(0).compose(turn -> parts.views.ahead(looked, quiet));
+            Future<GroupReporter.Ahead> ahead = reads.computeIfAbsent(parts.takes.skippedThrough(), checked -> {
+                Future<GroupReporter.Ahead> read =
+                        turns.remove(0).compose(turn -> parts.reporter.ahead(checked, quiet));
                 turns.add(read);
                 return read;
             });
-            all.add(ahead.compose(found -> parts.views.info(found, false, quiet)));
+            all.add(ahead.compose(found -> parts.reporter.info(found, false, quiet)));
         }
-        return Future.all(all).compose(seen -> ledger.afterStored(seen.list()));
+        return Future.all(all).compose(seen -> journaled.afterStored(seen.list()));
     }
 
     /** Builds a list once memory for this many entries is reserved. */
     private <T> Future<T> listing(int entries, Supplier<Future<T>> list) {
         long bytes = entries <= SHORT_LIST ? 0 : (long) ENTRY_BYTES * entries;
-        return ledger.ports.memory().with(new ClientMemory.Demand(MemoryUse.TAKES, bytes), room -> list.get());
+        return journaled.ports.memory().with(new ClientMemory.Demand(MemoryUse.TAKES, bytes), room -> list.get());
     }
 
     Future<GroupInfo> show(GroupId id) {
         return with(
                 id,
                 parts -> listing(
-                        parts.group.consumers.size(), () -> parts.views.info(parts.takes.skippedThrough(), true)));
+                        parts.group.consumers.size(), () -> parts.reporter.info(parts.takes.skippedThrough(), true)));
     }
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
-        if (ledger.find(id.name()) != null) {
+        if (journaled.find(id.name()) != null) {
             return with(id, parts -> change(parts, settings, existing, parts.group.settings.storedFormat()))
                     .compose(changed -> show(id))
                     .map(info -> new Groups.Put(info, false));
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         wanted.checkWhole();
-        return Starts.find(ledger.source, start)
+        return Starts.find(journaled.source, start)
                 .compose(found -> log.markFormat(wanted.storedFormat()).map(found))
-                .compose(found -> ledger.find(id.name()) == null
+                .compose(found -> journaled.find(id.name()) == null
                         ? create(id, wanted, found)
                         : put(id, start, settings, existing));
     }
 
     private Future<Groups.Put> create(GroupId id, GroupSettings settings, Starts.Found start) {
-        if (ledger.groups().size() >= GroupLimits.GROUPS_MAX) {
+        if (journaled.groups().size() >= GroupLimits.GROUPS_MAX) {
             throw new Problem(
                             Problem.Kind.CONFLICT,
                             "stream '" + id.stream() + "' has " + GroupLimits.GROUPS_MAX
                                     + " groups, and no more are allowed; delete some")
                     .with("max", GroupLimits.GROUPS_MAX);
         }
-        ledger.change(id.name(), new Change.Define(settings));
-        ledger.change(id.name(), start.place());
+        journaled.change(id.name(), new Change.Define(settings));
+        journaled.change(id.name(), start.set());
         if (!start.known().isEmpty()) {
-            ledger.change(id.name(), new Change.SetKnownGaps(start.known()));
+            journaled.change(id.name(), new Change.SetKnownGaps(start.known()));
         }
         return archived(show(id)).map(info -> new Groups.Put(info, true));
     }
@@ -246,7 +247,7 @@ final class StreamGroups {
         if (existing == Groups.Existing.COMPARE) {
             throw new Problem(
                     Problem.Kind.FORBIDDEN,
-                    ledger.id(parts.group)
+                    journaled.id(parts.group)
                             + " has other settings; to change them, a token needs the right 'admin' or 'manage'");
         }
         checkFixed(parts.group, "filter", before.filter(), settings.filter());
@@ -256,14 +257,14 @@ final class StreamGroups {
         int format = settings.storedFormat();
         if (format > marked) {
             return log.markFormat(format)
-                    .compose(done -> with(ledger.id(parts.group), now -> change(now, changes, existing, format)));
+                    .compose(done -> with(journaled.id(parts.group), now -> change(now, changes, existing, format)));
         }
-        parts.verbs.change(new Change.Define(settings));
+        parts.actions.change(new Change.Define(settings));
         if (settings.delayMs() != before.delayMs() || settings.paused() != before.paused()) {
             parts.takes.moved();
         }
         if (settings.paused() != before.paused()) {
-            LOG.info("{} {}", ledger.id(parts.group), settings.paused() ? "is paused" : "goes on after its pause");
+            LOG.info("{} {}", journaled.id(parts.group), settings.paused() ? "is paused" : "goes on after its pause");
         }
         return archived(Future.succeededFuture());
     }
@@ -272,7 +273,7 @@ final class StreamGroups {
         if (!Objects.equals(before, after)) {
             throw new Problem(
                             Problem.Kind.CONFLICT,
-                            "the " + setting + " of " + ledger.id(group)
+                            "the " + setting + " of " + journaled.id(group)
                                     + " can't be changed after the group was created; create another group")
                     .with("parameter", setting);
         }
@@ -280,11 +281,11 @@ final class StreamGroups {
 
     Future<Void> delete(GroupId id) {
         return with(id, parts -> {
-            ledger.change(id.name(), new Change.Drop());
+            journaled.change(id.name(), new Change.Drop());
             used.remove(id.name());
             parts.takes.close(id.absent());
-            parts.views.warn("");
-            ledger.ports.warnings().clear(id);
+            parts.reporter.warn("");
+            journaled.ports.warnings().clear(id);
             return archived(Future.succeededFuture());
         });
     }
@@ -292,12 +293,12 @@ final class StreamGroups {
     Future<GroupInfo> move(GroupId id, Start start) {
         return with(
                         id,
-                        known -> Starts.find(ledger.source, start)
+                        known -> Starts.find(journaled.source, start)
                                 .compose(found -> passLosses(known).map(found)))
                 .compose(found -> with(id, parts -> {
-                    move(parts, found.place(), found.known());
-                    ledger.ports.warnings().clear(id);
-                    return archived(parts.views.info(found.place().position(), true));
+                    move(parts, found.set(), found.known());
+                    journaled.ports.warnings().clear(id);
+                    return archived(parts.reporter.info(found.set().position(), true));
                 }));
     }
 
@@ -307,16 +308,16 @@ final class StreamGroups {
             return Future.succeededFuture();
         }
         // Events that can't be read now stay pending, and stop the group later if they are gone.
-        return Fetch.goneAmong(ledger, parts.group.pending.keySet())
+        return Fetch.goneAmong(journaled, parts.group.pending.keySet())
                 .otherwise(Set.of())
-                .map(gone -> ledger.has(parts.group) ? parts.verbs.countMissed(gone) : List.of())
+                .map(gone -> journaled.has(parts.group) ? parts.actions.countMissed(gone) : List.of())
                 .mapEmpty();
     }
 
-    private static void move(Parts parts, Change.SetPosition place, List<KnownGap> known) {
-        parts.verbs.change(new Change.SetPosition(parts.group.position, place.position(), place.ordinal(), false));
+    private static void move(Parts parts, Change.SetPosition set, List<KnownGap> known) {
+        parts.actions.change(new Change.SetPosition(parts.group.position, set.position(), set.ordinal(), false));
         if (!known.equals(parts.group.knownGaps)) {
-            parts.verbs.change(new Change.SetKnownGaps(known));
+            parts.actions.change(new Change.SetKnownGaps(known));
         }
         parts.takes.moved();
     }
@@ -327,12 +328,12 @@ final class StreamGroups {
         Problem late = Problem.unavailable(
                 Problem.Stored.UNKNOWN,
                 "the change to the group is made, but isn't archived yet; a loss of Redis would undo it");
-        Runnable cancel = ledger.ports.loop().schedule(ARCHIVE_MS, () -> archived.tryFail(late));
-        ledger.journal.archived().onComplete(done -> {
+        Runnable cancel = journaled.ports.loop().schedule(ARCHIVE_MS, () -> archived.tryFail(late));
+        journaled.journal.archived().onComplete(done -> {
             cancel.run();
             var unused = done.succeeded()
                     ? archived.tryComplete()
-                    : archived.tryFail(ledger.journal.stored().failed() ? done.cause() : late);
+                    : archived.tryFail(journaled.journal.stored().failed() ? done.cause() : late);
         });
         return archived.future().compose(done -> result);
     }
@@ -346,7 +347,7 @@ final class StreamGroups {
     Future<Void> withdraw(GroupId id, String consumer, long ticket) {
         return with(id, parts -> {
             parts.takes.withdraw(consumer, ticket);
-            return ledger.journal.stored();
+            return journaled.journal.stored();
         });
     }
 
@@ -355,43 +356,43 @@ final class StreamGroups {
             return marking.transform(ended -> settle(id, settle));
         }
         return with(id, parts -> {
-            if ((marking == null || marking.failed()) && parts.verbs.postpones(settle)) {
+            if ((marking == null || marking.failed()) && parts.actions.postpones(settle)) {
                 marking = log.markFormat(StoredFormat.WAITING_JOBS);
                 return marking.compose(marked -> settle(id, settle));
             }
             if (settle.rest().leaves()) {
                 parts.takes.end(settle.consumer());
             }
-            return ledger.afterStored(parts.verbs.settle(settle));
+            return journaled.afterStored(parts.actions.settle(settle));
         });
     }
 
     Future<Integer> release(GroupId id, Release release) {
         return with(id, parts -> forced(parts.group, release))
-                .compose(forced -> with(id, parts -> ledger.afterStored(parts.verbs.release(release, forced))));
+                .compose(forced -> with(id, parts -> journaled.afterStored(parts.actions.release(release, forced))));
     }
 
     /** Finds the events that a forced release adds to the pending ones. */
     private Future<Set<Position>> forced(Group group, Release release) {
         List<Position> ids = release.ids().stream()
-                .filter(id -> release.forces() && !group.tracks(id) && !id.equals(ledger.source.finish()))
+                .filter(id -> release.forces() && !group.tracks(id) && !id.equals(journaled.source.finish()))
                 .toList();
-        return Fetch.goneAmong(ledger, ids)
+        return Fetch.goneAmong(journaled, ids)
                 .map(gone -> ids.stream().filter(id -> !gone.contains(id)).collect(Collectors.toSet()));
     }
 
     Future<Claimed> claim(GroupId id, Claim claim, Lease handed) {
         return with(id, parts -> {
             if (claim.kind() == Claim.Kind.FORCED) {
-                parts.verbs.refuseWithKeys("FORCE");
+                parts.actions.refuseWithKeys("FORCE");
             }
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
                 move(parts, new Change.SetPosition(null, position, -1, false), List.of());
             }
-            return new Claims(ledger, parts.group, parts.verbs, claim)
+            return new Claims(journaled, parts.group, parts.actions, claim)
                     .run(handed)
-                    .andThen(claimed -> ledger.ports.loop().post(parts.takes::serve));
+                    .andThen(claimed -> journaled.ports.loop().post(parts.takes::serve));
         });
     }
 
@@ -400,9 +401,10 @@ final class StreamGroups {
                 id,
                 parts -> listing(
                         Math.min(query.limit(), parts.group.trackedCount()),
-                        () -> ledger.afterStored(parts.views.pending(query))
+                        () -> journaled
+                                .afterStored(parts.reporter.pending(query))
                                 .compose(page -> query.withKeys()
-                                        ? KeyTexts.addTo(page, ledger, parts.group)
+                                        ? KeyTexts.addTo(page, journaled, parts.group)
                                         : Future.succeededFuture(page))));
     }
 
@@ -412,14 +414,14 @@ final class StreamGroups {
         return with(id, parts -> {
             boolean isNew = !parts.group.consumers.containsKey(consumer);
             if (isNew) {
-                parts.verbs.admit(consumer);
-                var unused = parts.verbs.touchConsumer(consumer);
+                parts.actions.admit(consumer);
+                var unused = parts.actions.touchConsumer(consumer);
             }
-            return ledger.afterStored(isNew);
+            return journaled.afterStored(isNew);
         });
     }
 
     Future<Long> removeConsumer(GroupId id, String consumer) {
-        return with(id, parts -> ledger.afterStored(parts.verbs.remove(consumer)));
+        return with(id, parts -> journaled.afterStored(parts.actions.remove(consumer)));
     }
 }

@@ -16,17 +16,17 @@ final class SuspiciousDueTimes {
     private long untilMs = Long.MIN_VALUE;
 
     /** Checks the due time of an event that the group passes. */
-    void check(JournaledGroups ledger, Position id, long dueMs) {
-        long years = (eventMs(ledger, id) - dueMs) / YEAR_MS;
+    void check(JournaledGroups journaled, Position id, long dueMs) {
+        long years = (eventMs(journaled, id) - dueMs) / YEAR_MS;
         if (dueMs > 0 && years >= YEARS_BEFORE) {
             early = id;
             earlyYears = years;
-            untilMs = ledger.ports.nowMs() + Warnings.LOSS_MS;
+            untilMs = journaled.ports.nowMs() + Warnings.LOSS_MS;
         }
     }
 
-    private static long eventMs(JournaledGroups ledger, Position id) {
-        return id.hasTime() ? id.ms() : ledger.ports.clock().wallMs();
+    private static long eventMs(JournaledGroups journaled, Position id) {
+        return id.hasTime() ? id.ms() : journaled.ports.clock().wallMs();
     }
 
     /** @param nowMs monotonic */
@@ -38,22 +38,22 @@ final class SuspiciousDueTimes {
      * Returns the warning; empty if no time is suspicious. The text quotes no payload, because that may be erased
      * later.
      */
-    String warning(JournaledGroups ledger, Group group) {
+    String warning(JournaledGroups journaled, Group group) {
         TrackedEvent last = group.settings.dueAt() == null || group.scheduled.isEmpty() ? null : group.scheduled.last();
-        long lateYears = last == null ? 0 : (last.dueMs - eventMs(ledger, last.id)) / YEAR_MS;
+        long lateYears = last == null ? 0 : (last.dueMs - eventMs(journaled, last.id)) / YEAR_MS;
         String odd = BlockageWarnings.join(
-                isWarning(ledger.ports.nowMs())
-                        ? "a job was due years before its event, and so at once; " + text(ledger, early) + " by "
+                isWarning(journaled.ports.nowMs())
+                        ? "a job was due years before its event, and so at once; " + text(journaled, early) + " by "
                                 + earlyYears + " years"
                         : "",
                 last != null && lateYears >= YEARS_AFTER
-                        ? "a job is due decades after its event; " + text(ledger, last.id) + " waits " + lateYears
+                        ? "a job is due decades after its event; " + text(journaled, last.id) + " waits " + lateYears
                                 + " years"
                         : "");
         return odd.isEmpty() ? "" : odd + "; a number at due_at is a Unix time, not a duration or a date";
     }
 
-    private static String text(JournaledGroups ledger, Position id) {
-        return ledger.source.id().generation().idText(id);
+    private static String text(JournaledGroups journaled, Position id) {
+        return journaled.source.id().generation().idText(id);
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class TakeResponseBuilder {
 
     private final Group group;
-    private final PendingActions verbs;
+    private final PendingActions actions;
     private final Take take;
     private final long wallMs;
     private final List<Slice> events = new ArrayList<>();
@@ -25,9 +25,9 @@ final class TakeResponseBuilder {
     private final List<Gap> gaps = new ArrayList<>();
     private long bytesLeft;
 
-    TakeResponseBuilder(Group group, PendingActions verbs, Take take, long wallMs) {
+    TakeResponseBuilder(Group group, PendingActions actions, Take take, long wallMs) {
         this.group = group;
-        this.verbs = verbs;
+        this.actions = actions;
         this.take = take;
         this.wallMs = wallMs;
         bytesLeft = take.bytesMax();
@@ -38,21 +38,21 @@ final class TakeResponseBuilder {
      * for more.
      */
     boolean deliverDue(Offer offer, Function<Position, @Nullable Slice> fetched) {
-        for (TrackedEvent kept : offer.due()) {
-            Slice event = isFull() ? null : fetched.apply(kept.id);
+        for (TrackedEvent tracked : offer.due()) {
+            Slice event = isFull() ? null : fetched.apply(tracked.id);
             if (event == null) {
                 return false;
             }
-            long count = kept.mark.nextDelivery();
+            long count = tracked.state.nextDelivery();
             add(event);
             deliveries.add((int) Math.min(count, Integer.MAX_VALUE));
             bytesLeft -= event.jsonBytes();
             if (take.mode() == Take.Mode.NO_ACK) {
-                verbs.change(new Change.Forget(List.of(kept.id)));
-                verbs.count(0, 1, 0, 0);
+                actions.change(new Change.Forget(List.of(tracked.id)));
+                actions.count(0, 1, 0, 0);
             } else {
-                verbs.mark(kept, kept.mark.heldBy(take.consumer(), count, wallMs, take.ticket()));
-                verbs.touchConsumer(take.consumer()).holdsAlone = offer.alone();
+                actions.mark(tracked, tracked.state.heldBy(take.consumer(), count, wallMs, take.ticket()));
+                actions.touchConsumer(take.consumer()).holdsAlone = offer.alone();
             }
         }
         return !isFull();
@@ -73,9 +73,9 @@ final class TakeResponseBuilder {
     }
 
     /** Delivers up to {@code room} new events, and advances the group's position. */
-    void deliverNew(ReadAhead feed, int room) {
+    void deliverNew(ReadAhead readAhead, int room) {
         ReadAhead.Passed passed =
-                feed.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
+                readAhead.take(Math.min(room, take.max() - deliveries.size()), bytesLeft, group.settings.stopsAtGap());
 
         List<Position> ids = new ArrayList<>();
         for (Slice slice : passed.events) {
@@ -86,7 +86,7 @@ final class TakeResponseBuilder {
         }
         events.addAll(passed.events);
         gaps.addAll(passed.gaps);
-        verbs.pass(
+        actions.pass(
                 passed,
                 new Change.SetState(DeliveryState.held(take.consumer(), 1, wallMs, take.ticket()), ids, List.of()),
                 take.mode() == Take.Mode.NO_ACK);

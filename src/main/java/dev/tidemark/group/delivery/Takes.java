@@ -50,7 +50,7 @@ final class Takes {
     private static final class Waiting {
         final Take take;
         final Lease handed;
-        final Promise<Taken> answer = Promise.promise();
+        final Promise<Taken> response = Promise.promise();
 
         /** The values of {@link Takes#endCheck} and {@link Takes#reads} when the take came. */
         final long endCheck;
@@ -82,10 +82,10 @@ final class Takes {
         READING
     }
 
-    private final JournaledGroups ledger;
+    private final JournaledGroups journaled;
     private final Group group;
-    private final PendingActions verbs;
-    private final GroupReporter views;
+    private final PendingActions actions;
+    private final GroupReporter reporter;
     private final ErasedJobs erased;
     private final EventLoop loop;
 
@@ -100,12 +100,12 @@ final class Takes {
     private boolean mayGoOn;
     private @Nullable ReadAhead feed;
     private Map<Position, Slice> fetched = Map.of();
-    private final WaitingEventCache copies;
+    private final WaitingEventCache eventCache;
 
     /** Null unless the group has {@code order_key} or {@code due_at}. */
     private final @Nullable Search search;
 
-    /** The memory lease for {@link #feed}, {@link #fetched} and {@link #copies}. */
+    /** The memory lease for {@link #feed}, {@link #fetched} and {@link #eventCache}. */
     private final Lease readAhead;
 
     private final ClientMemory memory;
@@ -131,20 +131,20 @@ final class Takes {
     /** Set by any thread when the stream advances, so that one task is posted for many calls. */
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    Takes(JournaledGroups ledger, Group group, PendingActions verbs, GroupReporter views) {
-        this.views = views;
-        erased = new ErasedJobs(ledger, group, verbs);
-        this.ledger = ledger;
+    Takes(JournaledGroups journaled, Group group, PendingActions actions, GroupReporter reporter) {
+        this.reporter = reporter;
+        erased = new ErasedJobs(journaled, group, actions);
+        this.journaled = journaled;
         this.group = group;
-        this.verbs = verbs;
-        loop = ledger.ports.loop();
-        memory = ledger.ports.memory();
+        this.actions = actions;
+        loop = journaled.ports.loop();
+        memory = journaled.ports.memory();
         readAhead = memory.lease(MemoryUse.READ_AHEAD);
-        positionStoredMs = ledger.ports.nowMs();
-        copies = new WaitingEventCache(group, memory);
+        positionStoredMs = journaled.ports.nowMs();
+        eventCache = new WaitingEventCache(group, memory);
         search = group.settings.dueAt() != null
-                ? new DueSearch(ledger, group, verbs, copies)
-                : group.keys == null ? null : new KeySearch(group, verbs, copies);
+                ? new DueSearch(journaled, group, actions, eventCache)
+                : group.keys == null ? null : new KeySearch(group, actions, eventCache);
     }
 
     /**
@@ -154,19 +154,19 @@ final class Takes {
      */
     Future<Taken> take(Take take, Lease handed) {
         if (take.mode() == Take.Mode.NO_ACK) {
-            verbs.refuseWithKeys("NOACK");
+            actions.refuseWithKeys("NOACK");
         }
-        verbs.admit(take.consumer());
-        if (verbs.touchConsumer(take.consumer()).hasTicket(take.ticket())
+        actions.admit(take.consumer());
+        if (actions.touchConsumer(take.consumer()).hasTicket(take.ticket())
                 || waiting.containsKey(take.ticket())
                 || reportedGaps.has(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
         }
         if (!take.ack().isEmpty()) {
-            var unused = verbs.settle(Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()));
+            var unused = actions.settle(Settle.of(Settle.Verb.ACK, take.consumer(), take.ack()));
         }
         if (take.waitMs() > 0 && unfollow == null) {
-            unfollow = ledger.source.follow(this::advanced);
+            unfollow = journaled.source.follow(this::advanced);
         }
         woken.set(false);
         Waiting next = new Waiting(take.withoutAck(), handed, ++endCheck, reads);
@@ -177,15 +177,15 @@ final class Takes {
             if (!place.tryHold(WAITING_BYTES)) {
                 waiting.remove(take.ticket());
                 fail(next, memory.refusal(MemoryUse.WAITING_TAKES));
-                return next.answer.future();
+                return next.response.future();
             }
-            next.answer.future().onComplete(ended -> place.release());
+            next.response.future().onComplete(ended -> place.release());
             next.cancelTimer = loop.schedule(next.waits() ? take.waitMs() : GroupLimits.WAIT_MS_MAX, () -> {
                 next.overdue = true;
                 serve();
             });
         }
-        return next.answer.future();
+        return next.response.future();
     }
 
     /** See {@code Groups.withdraw}. */
@@ -194,7 +194,7 @@ final class Takes {
         if (left != null) {
             respond(left, handout(left), false);
         }
-        verbs.withdraw(consumer, ticket);
+        actions.withdraw(consumer, ticket);
         unreportedGaps.addAll(0, reportedGaps.withdraw(ticket));
     }
 
@@ -230,13 +230,13 @@ final class Takes {
     private void dropPages() {
         feed = null;
         fetched = Map.of();
-        copies.clear();
+        eventCache.clear();
         readAhead.release();
     }
 
     private void countPages() {
         readAhead.hold((feed == null ? 0 : feed.keptBytes())
-                + copies.detach()
+                + eventCache.detach()
                 + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
     }
 
@@ -279,29 +279,29 @@ final class Takes {
 
     /** Serves all takes that can be served. Called after each change that may unblock one. */
     void serve() {
-        if (reading || waiting.isEmpty() || !ledger.has(group)) {
+        if (reading || waiting.isEmpty() || !journaled.has(group)) {
             return;
         }
-        if (erasures != ledger.source.erasures()) {
-            erasures = ledger.source.erasures();
+        if (erasures != journaled.source.erasures()) {
+            erasures = journaled.source.erasures();
             dropPages();
         }
-        verbs.expire();
-        usedMs = ledger.ports.nowMs();
+        actions.expire();
+        usedMs = journaled.ports.nowMs();
         mayGoOn = true;
         for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext() && !reading; ) {
             Waiting next = all.next();
-            Outcome turn = Outcome.AGAIN;
-            while (turn == Outcome.AGAIN) {
-                turn = serve(next);
+            Outcome outcome = Outcome.AGAIN;
+            while (outcome == Outcome.AGAIN) {
+                outcome = serve(next);
             }
-            if (turn == Outcome.ANSWERED) {
+            if (outcome == Outcome.ANSWERED) {
                 all.remove();
             }
         }
         offerPages();
         setAlarm();
-        views.watch(skippedThrough());
+        reporter.watch(skippedThrough());
     }
 
     private Outcome serve(Waiting next) {
@@ -311,11 +311,11 @@ final class Takes {
         Take take = next.take;
         Gap loss = group.stoppingLoss();
         if (loss != null) {
-            fail(next, verbs.stoppedByPending(loss));
+            fail(next, actions.stoppedByPending(loss));
             return Outcome.ANSWERED;
         }
-        Throwable away = failedEndCheck == endCheck ? failure : null;
-        if (away == null && !next.hasSoughtErased && erased.hasWork()) {
+        Throwable unreachable = failedEndCheck == endCheck ? failure : null;
+        if (unreachable == null && !next.hasSoughtErased && erased.hasWork()) {
             next.hasSoughtErased = true;
             return read(take, erased::step);
         }
@@ -323,19 +323,19 @@ final class Takes {
             group.outdatesFeed = false;
             feed = null;
         }
-        ReadAhead ahead = feed == null ? new ReadAhead(ledger.source, group) : feed;
+        ReadAhead ahead = feed == null ? new ReadAhead(journaled.source, group) : feed;
         feed = ahead;
-        ahead.admitDue(ledger.ports.clock().wallMs());
+        ahead.admitDue(journaled.ports.clock().wallMs());
         boolean seeks = search != null && search.advance(ahead, take, unreportedGaps);
         Offer offer = Offer.of(group, take);
-        if (take.max() > 0 && needsFetch(next, offer, away)) {
+        if (take.max() > 0 && needsFetch(next, offer, unreachable)) {
             next.hasFetched = true;
-            return away == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, away);
+            return unreachable == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, unreachable);
         }
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
         boolean feedHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
         boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && feedHasNews);
-        if (room > 0 && (search == null || seeks) && away == null && needsPage(next, ahead, room, hasNews)) {
+        if (room > 0 && (search == null || seeks) && unreachable == null && needsPage(next, ahead, room, hasNews)) {
             storeFilterPosition(next, ahead, STORE_POSITION_MS);
             long asked = endCheck;
             return read(take, page -> ahead.read(asked));
@@ -346,23 +346,26 @@ final class Takes {
         if (stop != null) {
             return stop(next, stop, ahead.hasEventsWithin(stop));
         }
-        if (!hasNews && away == null && (next.waits() || (erased.isFull() && !next.overdue)) && erased.hasWork()) {
+        if (!hasNews
+                && unreachable == null
+                && (next.waits() || (erased.isFull() && !next.overdue))
+                && erased.hasWork()) {
             return read(take, erased::step);
         }
         if (!hasNews) {
-            storeFilterPosition(next, ahead, next.waits() && ledger.source.finish() == null ? STORE_POSITION_MS : 0);
-            return nothing(next, room > 0 ? away : null);
+            storeFilterPosition(next, ahead, next.waits() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
+            return nothing(next, room > 0 ? unreachable : null);
         }
-        TakeResponseBuilder handout = handout(next);
+        TakeResponseBuilder builder = handout(next);
         if (take.max() > 0) {
-            if (handout.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : copies.remove(id))) {
-                handout.deliverNew(ahead, search == null ? room : 0);
+            if (builder.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : eventCache.remove(id))) {
+                builder.deliverNew(ahead, search == null ? room : 0);
             }
-            handout.prependGaps(unreportedGaps);
+            builder.prependGaps(unreportedGaps);
             unreportedGaps.clear();
             fetched = Map.of();
         }
-        respond(next, handout, true);
+        respond(next, builder, true);
         return Outcome.ANSWERED;
     }
 
@@ -370,11 +373,11 @@ final class Takes {
      * True if due events must be read from the stream first. The first due event is always needed. With keys or due
      * times, any of them may lack a cached copy, so each take tries once to read them all.
      */
-    private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable away) {
-        int needed = search == null || next.hasFetched || away != null ? 1 : Integer.MAX_VALUE;
+    private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable unreachable) {
+        int needed = search == null || next.hasFetched || unreachable != null ? 1 : Integer.MAX_VALUE;
         for (int i = 0; i < Math.min(needed, offer.due().size()); i++) {
             Position id = offer.due().get(i).id;
-            if (!fetched.containsKey(id) && copies.find(id) == null) {
+            if (!fetched.containsKey(id) && eventCache.find(id) == null) {
                 return true;
             }
         }
@@ -406,17 +409,20 @@ final class Takes {
         }
     }
 
-    private Outcome nothing(Waiting next, @Nullable Throwable away) {
-        String full = BlockageWarnings.fullness(ledger, group);
+    private Outcome nothing(Waiting next, @Nullable Throwable unreachable) {
+        String full = BlockageWarnings.fullness(journaled, group);
         if (!full.isEmpty()) {
-            ledger.ports.warnings().renew(ledger.id(group), full);
+            journaled.ports.warnings().renew(journaled.id(group), full);
         }
-        boolean passing = away instanceof Problem problem && problem.kind().retryable();
-        if (next.waits() && (away == null || passing) && (next.take.waitsOn() || !group.hasFinished(ledger.source))) {
+        boolean passing =
+                unreachable instanceof Problem problem && problem.kind().retryable();
+        if (next.waits()
+                && (unreachable == null || passing)
+                && (next.take.waitsOn() || !group.hasFinished(journaled.source))) {
             return Outcome.WAITS;
         }
-        if (away != null) {
-            fail(next, away);
+        if (unreachable != null) {
+            fail(next, unreachable);
         } else {
             respond(next, handout(next), group.settings.filter() != null && next.overdue && isSearching(next));
         }
@@ -431,12 +437,12 @@ final class Takes {
     }
 
     private Outcome stop(Waiting next, Gap gap, boolean hasEvents) {
-        Generation generation = ledger.source.id().generation();
+        Generation generation = journaled.source.id().generation();
         String notice = feed == null ? null : feed.noticeAhead();
         if (notice != null) {
             fail(
                     next,
-                    verbs.stopped(
+                    actions.stopped(
                             "a source lacks events: " + notice,
                             gap.reason(),
                             "move the group after " + generation.idText(gap.to()) + " to go on",
@@ -449,38 +455,38 @@ final class Takes {
         String advice = hasEvents
                 ? "set on_gap to continue to get the others, or move the group to skip them all"
                 : "move the group to go on";
-        fail(next, verbs.stopped(cause, gap.reason(), advice, gap.to()));
+        fail(next, actions.stopped(cause, gap.reason(), advice, gap.to()));
         return Outcome.ANSWERED;
     }
 
     private TakeResponseBuilder handout(Waiting next) {
         return new TakeResponseBuilder(
-                group, verbs, next.take, ledger.ports.clock().wallMs());
+                group, actions, next.take, journaled.ports.clock().wallMs());
     }
 
-    private void respond(Waiting next, TakeResponseBuilder handout, boolean more) {
+    private void respond(Waiting next, TakeResponseBuilder builder, boolean more) {
         next.cancelTimer.run();
-        Taken taken = handout.build(ledger.source, more);
+        Taken taken = builder.build(journaled.source, more);
         next.handed.hold(Pinned.bytes(taken.events()));
         reportedGaps.add(next.take.ticket(), taken.gaps());
-        ledger.afterStored(taken).onComplete(next.answer);
+        journaled.afterStored(taken).onComplete(next.response);
     }
 
     /** Fails a take, after its acknowledgements are stored. */
     private void fail(Waiting next, Throwable why) {
         next.cancelTimer.run();
-        ledger.journal.stored().onComplete(stored -> next.answer.fail(why), next.answer::fail);
+        journaled.journal.stored().onComplete(stored -> next.response.fail(why), next.response::fail);
     }
 
     // ---- reading
 
     private Future<Void> fetch(Offer offer, Take take, Lease room) {
         List<Position> ids = offer.due().stream()
-                .map(kept -> kept.id)
-                .filter(id -> copies.find(id) == null)
+                .map(tracked -> tracked.id)
+                .filter(id -> eventCache.find(id) == null)
                 .toList();
-        return Fetch.of(ledger, ids, take.bytesMax(), room).map(found -> {
-            if (!ledger.has(group)) {
+        return Fetch.of(journaled, ids, take.bytesMax(), room).map(found -> {
+            if (!journaled.has(group)) {
                 return null;
             }
             fetched = found.events;
@@ -489,14 +495,15 @@ final class Takes {
                             fetched.containsKey(id) && ReadAhead.isBlank(Objects.requireNonNull(fetched.get(id)), 0))
                     .toList();
             if (!blanks.isEmpty()) {
-                var unused = verbs.settle(Settle.of(Settle.Verb.ACK, take.consumer(), blanks));
+                var unused = actions.settle(Settle.of(Settle.Verb.ACK, take.consumer(), blanks));
             }
             if (group.settings.stopsAtGap()) {
                 // The due events before a loss are delivered first.
-                verbs.stopAt(found.gone.headMap(offer.due().get(0).id, true));
+                actions.stopAt(found.gone.headMap(offer.due().get(0).id, true));
             } else {
-                verbs.countMissed(found.gone.keySet())
-                        .forEach(id -> unreportedGaps.add(verbs.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
+                actions.countMissed(found.gone.keySet())
+                        .forEach(id ->
+                                unreportedGaps.add(actions.gapOf(id, Objects.requireNonNull(found.gone.get(id)))));
             }
             return null;
         });
@@ -511,7 +518,8 @@ final class Takes {
         reads++;
         countPages();
         // A prefetching take, from a socket, waits for memory without a time limit, as a subscription does.
-        Future<Void> noted = ledger.withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
+        Future<Void> noted = journaled
+                .withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
                 .andThen(done -> {
                     countPages();
                     failure = done.cause();
@@ -539,12 +547,12 @@ final class Takes {
      * timer.
      */
     private void setAlarm() {
-        long nowMs = ledger.ports.nowMs();
+        long nowMs = journaled.ports.nowMs();
         long atMs = waiting.isEmpty()
                 ? usedMs + IDLE_MS
                 : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
         if (!waiting.isEmpty() && feed != null && feed.hasNotYetDue()) {
-            atMs = Math.min(atMs, nowMs + feed.dueMs() - ledger.ports.clock().wallMs());
+            atMs = Math.min(atMs, nowMs + feed.dueMs() - journaled.ports.clock().wallMs());
         }
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
         if (atMs < alarmMs) {
@@ -565,10 +573,10 @@ final class Takes {
 
     private void alarm() {
         alarmMs = Long.MAX_VALUE;
-        if (!ledger.has(group)) {
+        if (!journaled.has(group)) {
             return;
         }
-        if (waiting.isEmpty() && !reading && ledger.ports.nowMs() - usedMs >= IDLE_MS) {
+        if (waiting.isEmpty() && !reading && journaled.ports.nowMs() - usedMs >= IDLE_MS) {
             releaseStream();
             return;
         }

@@ -15,28 +15,28 @@ final class TrackedEvent {
     /** The {@link DueTime}, or the end of the last postponement; 0 if the event was never scheduled. */
     final long dueMs;
 
-    DeliveryState mark;
+    DeliveryState state;
 
     /** Monotonic milliseconds: the start of {@code ack_wait} while the event is held, and the end of its delay while it is delayed. */
     long atMs;
 
-    TrackedEvent(Position id, long key, long dueMs, DeliveryState mark) {
+    TrackedEvent(Position id, long key, long dueMs, DeliveryState state) {
         this.dueMs = dueMs;
         this.key = key;
         this.id = id;
-        this.mark = mark;
+        this.state = state;
     }
 
     /** True if the event waits for its key or its time, and so has no consumer. */
     boolean isWaiting() {
-        return mark.state() == State.WAITING || mark.state() == State.SCHEDULED;
+        return state.state() == State.WAITING || state.state() == State.SCHEDULED;
     }
 
     boolean isScheduled() {
-        return mark.state() == State.SCHEDULED;
+        return state.state() == State.SCHEDULED;
     }
 
     boolean isHeldBy(String consumer) {
-        return mark.state() == State.HELD && mark.consumer().equals(consumer);
+        return state.state() == State.HELD && state.consumer().equals(consumer);
     }
 }

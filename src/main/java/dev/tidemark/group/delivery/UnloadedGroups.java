@@ -62,13 +62,13 @@ public final class UnloadedGroups {
 
     /** Returns what is known of a stream's unloaded groups; null if they aren't recorded here. */
     public @Nullable Known of(StreamName stream) {
-        Unloaded resting = streams.get(stream.value());
-        return resting == null
+        Unloaded unloaded = streams.get(stream.value());
+        return unloaded == null
                 ? null
                 : new Known(
-                        resting.count,
-                        resting.statuses.stream()
-                                .map(group -> group.later(nowMs() - resting.sinceMs))
+                        unloaded.count,
+                        unloaded.statuses.stream()
+                                .map(group -> group.later(nowMs() - unloaded.sinceMs))
                                 .toList());
     }
 

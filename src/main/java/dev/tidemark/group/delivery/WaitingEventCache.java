@@ -98,8 +98,8 @@ final class WaitingEventCache {
     }
 
     private boolean isWaiting(Position id) {
-        TrackedEvent kept = group.pending.get(id);
-        return kept != null && kept.isWaiting();
+        TrackedEvent tracked = group.pending.get(id);
+        return tracked != null && tracked.isWaiting();
     }
 
     private boolean hasRoom(long more) {

@@ -40,9 +40,9 @@ public sealed interface Change {
      * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like
      *     the keys
      */
-    record SetState(DeliveryState mark, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
-        public SetState(DeliveryState mark, List<Position> ids, List<Long> keys) {
-            this(mark, ids, keys, List.of());
+    record SetState(DeliveryState state, List<Position> ids, List<Long> keys, List<Long> times) implements Change {
+        public SetState(DeliveryState state, List<Position> ids, List<Long> keys) {
+            this(state, ids, keys, List.of());
         }
 
         public SetState {

@@ -67,13 +67,13 @@ public final class JournalCodec {
             return write(hold);
         } else if (change instanceof Change.Forget forget) {
             return JsonArray.of("forget", write(forget.ids()));
-        } else if (change instanceof Change.SetPosition place) {
-            Position from = place.from();
+        } else if (change instanceof Change.SetPosition set) {
+            Position from = set.from();
             return JsonArray.of("place")
                     .add(from == null ? null : from.entryId())
-                    .add(place.position().entryId())
-                    .add(place.ordinal())
-                    .add(place.reset());
+                    .add(set.position().entryId())
+                    .add(set.ordinal())
+                    .add(set.reset());
         } else if (change instanceof Change.SetKnownGaps know) {
             JsonArray json = JsonArray.of("know");
             know.gaps()
@@ -94,21 +94,21 @@ public final class JournalCodec {
     }
 
     private static JsonArray write(Change.SetState hold) {
-        DeliveryState mark = hold.mark();
+        DeliveryState state = hold.state();
         JsonArray json = JsonArray.of(
                 "hold",
                 write(hold.ids()),
-                mark.consumer(),
-                mark.state().text(),
-                mark.deliveries(),
-                mark.givenMs(),
-                mark.dueMs(),
-                mark.ticket(),
-                mark.reason());
+                state.consumer(),
+                state.state().text(),
+                state.deliveries(),
+                state.givenMs(),
+                state.dueMs(),
+                state.ticket(),
+                state.reason());
         if (hold.keys().isEmpty() && hold.times().isEmpty()) {
-            return mark.failure().isEmpty() ? json : json.add(mark.failure());
+            return state.failure().isEmpty() ? json : json.add(state.failure());
         }
-        json.add(mark.failure()).add(base64(hold.keys()));
+        json.add(state.failure()).add(base64(hold.keys()));
         return hold.times().isEmpty() ? json : json.add(base64(hold.times()));
     }
 

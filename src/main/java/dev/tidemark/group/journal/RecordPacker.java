@@ -23,14 +23,14 @@ public final class RecordPacker {
             changes.add(change);
         } else if (!changes.isEmpty()
                 && changes.get(changes.size() - 1) instanceof Change.SetState last
-                && last.mark().equals(hold.mark())
+                && last.state().equals(hold.state())
                 && last.times().isEmpty() == hold.times().isEmpty()) {
             last.ids().addAll(hold.ids());
             last.keys().addAll(hold.keys());
             last.times().addAll(hold.times());
         } else {
             changes.add(new Change.SetState(
-                    hold.mark(),
+                    hold.state(),
                     new ArrayList<>(hold.ids()),
                     new ArrayList<>(hold.keys()),
                     new ArrayList<>(hold.times())));

@@ -70,7 +70,7 @@ final class CatchUp {
      * @param wantedBytes the response ends with the append that reaches this size
      */
     static void read(LiveRead.Request asked, long wantedBytes, Consumer<CatchUp> then) {
-        ClientMemory memory = asked.exchange().peer.intake.clients();
+        ClientMemory memory = asked.exchange().peer.backPressure.clients();
         long enoughBytes = Math.max(PORTION_BYTES, Math.min(wantedBytes, memory.bytesMax() / 2));
         long mostBytes = enoughBytes + asked.options().limits().bodyBytesMax() + memory.pageBytes(PAGE_BYTES);
         Runnable rewind = asked.reader().mark();
@@ -117,7 +117,7 @@ final class CatchUp {
         if (exchange.hasEnded()) {
             throw new Problem(Problem.Kind.UNAVAILABLE, "the client has gone");
         }
-        room.need(data.length() + exchange.peer.intake.clients().pageBytes(PAGE_BYTES));
+        room.need(data.length() + exchange.peer.backPressure.clients().pageBytes(PAGE_BYTES));
         step(scan.next(Limits.READ_JSON_MAX, PAGE_BYTES), page -> {
             if (!page.cursor().generation().equals(start.cursor().generation())) {
                 throw Problem.noStream(reader.stream.name());
@@ -175,8 +175,8 @@ final class CatchUp {
 
     /** Responds with the data, or with 304 if the client has the same response. */
     void respond() {
-        if (!exchange.peer.intake.admitsResponse(data.length())) {
-            throw exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES);
+        if (!exchange.peer.backPressure.admitsResponse(data.length())) {
+            throw exchange.peer.backPressure.clients().refusal(MemoryUse.RESPONSES);
         }
         String tag = "\"" + start + ":" + reader.offset() + (reader.isClosed() ? ":c" : "") + (upToDate ? ":u" : "")
                 + (erased == 0 ? "" : ":e" + erased + "-" + data.events()) + "\"";

@@ -137,7 +137,7 @@ abstract class LiveRead implements Subscriber {
         }
         if (exchange.hasEnded()) {
             leave(Closed.CLIENT);
-        } else if ((nowNs - untilNs >= 0 && !isInsideAppend()) || exchange.peer.intake.inputEnded) {
+        } else if ((nowNs - untilNs >= 0 && !isInsideAppend()) || exchange.peer.backPressure.inputEnded) {
             endFor(Closed.CLIENT);
         } else if (renewal.isComplete()) {
             renewal = writes.renew(reader.stream);

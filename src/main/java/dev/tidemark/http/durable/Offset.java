@@ -35,17 +35,17 @@ record Offset(Cursor cursor, @Nullable Position reportedGapEnd) {
     static Offset parse(String text) {
         int separator = text.indexOf(SEPARATOR);
         Cursor cursor = Cursor.parseOrNull(separator < 0 ? text : text.substring(0, separator));
-        Cursor told = separator < 0 ? cursor : Cursor.parseOrNull(text.substring(separator + 1));
+        Cursor reported = separator < 0 ? cursor : Cursor.parseOrNull(text.substring(separator + 1));
         if (cursor == null
-                || told == null
+                || reported == null
                 || !cursor.floors().isEmpty()
-                || !told.generation().equals(cursor.generation())) {
+                || !reported.generation().equals(cursor.generation())) {
             throw Problem.badParameter(
                     "offset",
                     "offset '" + Problem.quote(text)
                             + "' is malformed; allowed are -1, now, and a Stream-Next-Offset of this stream");
         }
-        return new Offset(cursor, separator < 0 ? null : told.position());
+        return new Offset(cursor, separator < 0 ? null : reported.position());
     }
 
     Position position() {

@@ -99,7 +99,7 @@ public final class Body {
         request.exceptionHandler(this::broken);
         if (!own.mayBegin(declaredLength)) {
             waitsSinceNs = exchange.nowNs();
-            exchange.peer.intake.bodyWaits(true);
+            exchange.peer.backPressure.bodyWaits(true);
         }
         if (expectsContinue()) {
             continueSent = true;
@@ -266,8 +266,9 @@ public final class Body {
             return;
         }
         onTimeNs = nowNs;
-        BackPressure intake = exchange.peer.intake;
-        boolean mayGoOn = intake.bodyIsArriving(declaredLength) ? own.mayBegin(declaredLength) : intake.inputEnded;
+        BackPressure backPressure = exchange.peer.backPressure;
+        boolean mayGoOn =
+                backPressure.bodyIsArriving(declaredLength) ? own.mayBegin(declaredLength) : backPressure.inputEnded;
         if (over || exchange.hasEnded() || mayGoOn) {
             waitNoMore();
         } else if (nowNs - waitsSinceNs >= msMax * 1_000_000) {
@@ -278,7 +279,7 @@ public final class Body {
     private void waitNoMore() {
         if (waitsSinceNs != 0) {
             waitsSinceNs = 0;
-            exchange.peer.intake.bodyWaits(false);
+            exchange.peer.backPressure.bodyWaits(false);
         }
     }
 

@@ -34,7 +34,7 @@ public final class ClientConnection implements Connections.Peer {
 
     public final HttpConnection connection;
     public final Channel channel;
-    public final BackPressure intake;
+    public final BackPressure backPressure;
     private String identity;
     String address;
     /** Called when a response has ended, or the rest of a body was discarded. */
@@ -69,8 +69,8 @@ public final class ClientConnection implements Connections.Peer {
         address = remote == null ? "" : remote.hostAddress();
         identity = address + "#" + NUMBERS.incrementAndGet();
         sinceNs = clock.monotonicNs();
-        intake = new BackPressure(channel, connections, this::inputEnded);
-        output = new OutputWatch(intake, timeouts.pingMs(), timeouts.pongMs());
+        backPressure = new BackPressure(channel, connections, this::inputEnded);
+        output = new OutputWatch(backPressure, timeouts.pingMs(), timeouts.pongMs());
     }
 
     /** Name of the client's connection: {@code address#number}. */
@@ -114,9 +114,9 @@ public final class ClientConnection implements Connections.Peer {
 
     /** Lets the next request begin, or closes if this was the last one. */
     private void goOnOrClose() {
-        intake.keepsEvents(0);
+        backPressure.keepsEvents(0);
         if (!ending()) {
-            intake.resumeDecoding();
+            backPressure.resumeDecoding();
         } else if (!busy()) {
             close();
         }
@@ -186,7 +186,7 @@ public final class ClientConnection implements Connections.Peer {
     // ---- time
 
     public void tick(long nowNs) {
-        intake.count();
+        backPressure.count();
         if (state == State.CLOSING ? isOver(sinceNs, timeouts.closeMs(), nowNs) : isStuck(nowNs)) {
             abort();
         } else if (state == State.LINGERING) {
@@ -198,7 +198,7 @@ public final class ClientConnection implements Connections.Peer {
 
     /** Replaces {@link #tick} for a tunnel. The owner's pings detect a lost client only while no output waits, so this checks for stuck output. */
     public void tickTunnel(long nowNs) {
-        intake.count();
+        backPressure.count();
         if (output.isStuck(false, false, nowNs)) {
             abort();
         }

@@ -209,8 +209,8 @@ public final class Exchange {
 
     /** Responds with JSON. Like all JSON responses, it ends with a line feed, for people who use a terminal. */
     public void json(int status, JsonOut json) {
-        if (status == 200 && onlyReads() && !peer.intake.admitsResponse(json.length())) {
-            refuse(peer.intake.clients().refusal(MemoryUse.RESPONSES));
+        if (status == 200 && onlyReads() && !peer.backPressure.admitsResponse(json.length())) {
+            refuse(peer.backPressure.clients().refusal(MemoryUse.RESPONSES));
             return;
         }
         respondWith(status, Accept.JSON.mediaType, json.ascii("\n").buffer());
@@ -351,13 +351,14 @@ public final class Exchange {
     /** Counts the heap that the response keeps from now on, until its end at the latest. */
     public void countRetained(long bytes) {
         if (!hasEnded()) {
-            peer.intake.keepsEvents(bytes);
+            peer.backPressure.keepsEvents(bytes);
         }
     }
 
     /** Reads a page of about this many bytes of JSON, when there is room for it. The result's handler must count what it {@link #countRetained}. */
     public <T> Future<T> page(long jsonBytes, int members, Supplier<Future<T>> read) {
-        return peer.intake.withRoom(peer.intake.clients().pageBytes(jsonBytes, members), isResponding(), read);
+        return peer.backPressure.withRoom(
+                peer.backPressure.clients().pageBytes(jsonBytes, members), isResponding(), read);
     }
 
     /** Writes a piece, and runs {@code next} when the client is ready for more. The first piece begins the response, if that wasn't done. */
@@ -500,7 +501,7 @@ public final class Exchange {
      * @param early gets the bytes that the client has sent ahead, which Vert.x would drop
      */
     public Future<NetSocket> toTunnel(Consumer<Buffer> early) {
-        if (peer.intake.inputEnded) {
+        if (peer.backPressure.inputEnded) {
             return Future.failedFuture("the client has gone");
         }
         if (peer.channel.pipeline().get(WebSocketServerExtensionHandler.class) != null) {
@@ -509,7 +510,7 @@ public final class Exchange {
         peer.channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
         edge.forget(peer);
         early.accept(peer.channel.pipeline().get(RequestDecoder.class).takeRest());
-        return request.toNetSocket().onSuccess(bare -> peer.intake.resumeDecoding());
+        return request.toNetSocket().onSuccess(bare -> peer.backPressure.resumeDecoding());
     }
 
     /** Closes the connection after this response, if the connection can't be used again. */

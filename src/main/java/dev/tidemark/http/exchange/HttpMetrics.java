@@ -23,7 +23,7 @@ public final class HttpMetrics {
     /** Receives the number of responses for one route and status. */
     @FunctionalInterface
     public interface ResponseCounts {
-        void count(String route, int status, long answers);
+        void count(String route, int status, long replies);
     }
 
     void countResponse(String route, int status) {

@@ -34,7 +34,7 @@ public final class RequestDecoder extends VertxHttpRequestDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Exception {
-        if (inBody ? !peer.intake.admitsBody(in) : !peer.intake.admitsRequest(!peer.busy(), in)) {
+        if (inBody ? !peer.backPressure.admitsBody(in) : !peer.backPressure.admitsRequest(!peer.busy(), in)) {
             return;
         }
         if (!inBody && peer.ending()) {

@@ -29,7 +29,7 @@ public final class Searcher implements Search.Client {
                 filter,
                 untilResponseEnds(exchange),
                 exchange.edge.searchMetrics,
-                exchange.peer.intake.clients());
+                exchange.peer.backPressure.clients());
     }
 
     /** Creates the search of a subscription, which stops when {@code isThere} returns false. */
@@ -41,7 +41,7 @@ public final class Searcher implements Search.Client {
                 filter,
                 new Searcher(exchange, isThere),
                 exchange.edge.searchMetrics,
-                exchange.peer.intake.clients());
+                exchange.peer.backPressure.clients());
     }
 
     @Override

@@ -325,9 +325,9 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     private void sendResponses() {
         while (greeted && !responses.isEmpty() && responses.element().message().isComplete()) {
-            PendingResponse answer = responses.remove();
-            pendingWeight -= answer.weight();
-            send(answer.message().result());
+            PendingResponse response = responses.remove();
+            pendingWeight -= response.weight();
+            send(response.message().result());
         }
         if (finished && responses.isEmpty() && !over) {
             send(new JsonOut(32).ascii("{\"type\":\"finished\"}"));

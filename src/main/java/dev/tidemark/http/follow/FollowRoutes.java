@@ -212,7 +212,7 @@ public final class FollowRoutes {
             parking = new Parking(
                     backend.reads(),
                     backend.manyReads().idleMs(),
-                    first.peer.intake.clients(),
+                    first.peer.backPressure.clients(),
                     VertxLoops.of(ContextInternal.current().unwrap()));
         }
         return parking;

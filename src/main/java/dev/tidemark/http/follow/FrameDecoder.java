@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes WebSocket frames, but only while the client reads what is sent to it. */
 public final class FrameDecoder extends WebSocket13FrameDecoder {
-    private final BackPressure intake;
+    private final BackPressure backPressure;
     private BooleanSupplier hasRoom = () -> false;
     private @Nullable LongMessages skipped;
     private boolean isInFrame;
 
-    public FrameDecoder(boolean compression, BackPressure intake) {
+    public FrameDecoder(boolean compression, BackPressure backPressure) {
         super(WebSocketDecoderConfig.newBuilder()
                 .expectMaskedFrames(true)
                 .allowMaskMismatch(false)
@@ -26,7 +26,7 @@ public final class FrameDecoder extends WebSocket13FrameDecoder {
                 .maxFramePayloadLength(HttpOptions.CLIENT_MESSAGE_BYTES_MAX)
                 .closeOnProtocolViolation(false)
                 .build());
-        this.intake = intake;
+        this.backPressure = backPressure;
     }
 
     /** From now on, skips messages that are too long, and also decodes while there is room for responses. */
@@ -37,7 +37,7 @@ public final class FrameDecoder extends WebSocket13FrameDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Exception {
-        if (intake.admitsFrame(hasRoom.getAsBoolean(), in)
+        if (backPressure.admitsFrame(hasRoom.getAsBoolean(), in)
                 && (skipped == null
                         || isInFrame
                         || skipped.passes(in, () -> context.fireExceptionCaught(new TooLongFrameException())))) {

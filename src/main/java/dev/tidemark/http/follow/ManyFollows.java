@@ -179,7 +179,7 @@ final class ManyFollows implements ClientMessages.Receiver {
                     Problem.Kind.OVERLOADED, "this node follows as many streams as its links allow; use another node");
         }
         routes.limits.subscribe(client);
-        Lease room = exchange.peer.intake.clients().lease(MemoryUse.SUBSCRIPTIONS);
+        Lease room = exchange.peer.backPressure.clients().lease(MemoryUse.SUBSCRIPTIONS);
         sessions.put(name, session);
         session.whenOver = () -> {
             routes.limits.unsubscribe(client);
@@ -259,10 +259,10 @@ final class ManyFollows implements ClientMessages.Receiver {
         }
         List.copyOf(sessions.values()).forEach(session -> session.tick(nowNs));
         scheduler.drained();
-        long looks = Math.min(POLLS_MAX, (nowNs - polledNs) / POLL_NS);
+        long checks = Math.min(POLLS_MAX, (nowNs - polledNs) / POLL_NS);
         polledNs = nowNs;
         for (StreamName name :
-                absent.keySet().stream().limit(Math.max(0, looks)).toList()) {
+                absent.keySet().stream().limit(Math.max(0, checks)).toList()) {
             Objects.requireNonNull(absent.remove(name)).run();
         }
         if (sessions.isEmpty() && output instanceof EventStreamOutput response) {

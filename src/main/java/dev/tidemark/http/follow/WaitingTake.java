@@ -58,7 +58,7 @@ final class WaitingTake {
                 exchange.refuse(result.cause());
             }
         });
-        if (exchange.onInputEnd != null && exchange.peer.intake.inputEnded) {
+        if (exchange.onInputEnd != null && exchange.peer.backPressure.inputEnded) {
             withdraw();
         }
     }
@@ -80,10 +80,10 @@ final class WaitingTake {
 
     private void respond(Taken taken) {
         checkRight();
-        if (!exchange.peer.intake.admitsResponse(GroupJson.bytes(taken))
+        if (!exchange.peer.backPressure.admitsResponse(GroupJson.bytes(taken))
                 && taken.gaps().isEmpty()) {
             withdraw();
-            exchange.refuse(exchange.peer.intake.clients().refusal(MemoryUse.RESPONSES));
+            exchange.refuse(exchange.peer.backPressure.clients().refusal(MemoryUse.RESPONSES));
         }
         if (!withdrawn && !exchange.hasEnded()) {
             exchange.json(200, GroupJson.taken(taken));

@@ -50,7 +50,7 @@ final class WebSocketOutput implements ConnectionOutput {
     private final HttpOptions.Timeouts timeouts;
     private final boolean compression;
     private final TcpLiveness pulse;
-    private final BackPressure intake;
+    private final BackPressure backPressure;
 
     private boolean closing;
     /** Bytes that waited after the last events of a shared socket. */
@@ -81,12 +81,12 @@ final class WebSocketOutput implements ConnectionOutput {
             slow = false;
         });
         var pipeline = channel.pipeline();
-        intake = pipeline.get(BackPressure.class);
-        pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", new FrameDecoder(compression, intake));
-        intake.resumeDecoding();
+        backPressure = pipeline.get(BackPressure.class);
+        pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", new FrameDecoder(compression, backPressure));
+        backPressure.resumeDecoding();
         // A WebSocket ends with a close frame, so a client that just closes its sending side is gone.
         channel.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-        if (intake.inputEnded) {
+        if (backPressure.inputEnded) {
             kill();
         }
     }
@@ -162,12 +162,12 @@ final class WebSocketOutput implements ConnectionOutput {
 
     /** See {@link BackPressure#admitsResponse}. */
     boolean admits(long bytes) {
-        return intake.admitsResponse(bytes);
+        return backPressure.admitsResponse(bytes);
     }
 
     /** Bytes that the client hasn't read yet, not counting those that the operating system holds. */
     long waitingBytes() {
-        return intake.waitingBytes();
+        return backPressure.waitingBytes();
     }
 
     // ---- the end
@@ -222,7 +222,7 @@ final class WebSocketOutput implements ConnectionOutput {
 
     /** Checks the deadlines of ping and close. */
     void tick(long nowNs) {
-        intake.count();
+        backPressure.count();
         if (closing) {
             killIfStill(nowNs);
         } else if (pulse.isLost(nowNs)) {

@@ -80,7 +80,7 @@ final class ForwardedRequest {
             long holdMs) {
         this.exchange = exchange;
         this.body = body;
-        readAhead = exchange.peer.intake.clients().lease(MemoryUse.FORWARDS);
+        readAhead = exchange.peer.backPressure.clients().lease(MemoryUse.FORWARDS);
         this.stream = stream;
         this.routing = routing;
         route = routing.of(exchange, stream);
@@ -158,7 +158,7 @@ final class ForwardedRequest {
 
     /** True if the client may have gone, and may have sent the request to another node. */
     private boolean isAbandoned() {
-        return exchange.hasEnded() || exchange.peer.intake.inputEnded;
+        return exchange.hasEnded() || exchange.peer.backPressure.inputEnded;
     }
 
     private void send(HttpClientRequest onward) {
@@ -243,22 +243,22 @@ final class ForwardedRequest {
 
     // ---- the response
 
-    private void relayResponse(HttpClientResponse answer) {
-        answer.exceptionHandler(NodeConnections::broke);
-        routing.learn(stream, answer.headers());
-        if (upgrades && answer.statusCode() != 101) {
+    private void relayResponse(HttpClientResponse reply) {
+        reply.exceptionHandler(NodeConnections::broke);
+        routing.learn(stream, reply.headers());
+        if (upgrades && reply.statusCode() != 101) {
             // A request for an upgrade never ends, so the pool wouldn't get the connection back.
-            answer.end().onComplete(ended -> answer.request().connection().close());
+            reply.end().onComplete(ended -> reply.request().connection().close());
         }
-        if (answer.statusCode() == MISDIRECTED) {
+        if (reply.statusCode() == MISDIRECTED) {
             sent = null;
             nodes.shards.outdated();
             forwardLater();
             return;
         }
         if (exchange.target.isDurable()
-                && answer.statusCode() == 404
-                && answer.getHeader(ForwardedHeaders.OWNER) == null) {
+                && reply.statusCode() == 404
+                && reply.getHeader(ForwardedHeaders.OWNER) == null) {
             refuse(Problem.unavailable(
                     Problem.Stored.NO,
                     "the node with shard " + route.shard()
@@ -266,22 +266,22 @@ final class ForwardedRequest {
             return;
         }
         releaseBody();
-        String length = answer.getHeader(HttpHeaders.CONTENT_LENGTH);
-        boolean empty = exchange.isHead() || answer.statusCode() == 204;
+        String length = reply.getHeader(HttpHeaders.CONTENT_LENGTH);
+        boolean empty = exchange.isHead() || reply.statusCode() == 204;
         if (isTooLate()) {
-            answer.request().connection().close();
-        } else if (answer.statusCode() == 101) {
-            tunnel(answer);
+            reply.request().connection().close();
+        } else if (reply.statusCode() == 101) {
+            tunnel(reply);
         } else if (empty || (length != null && Long.parseLong(length) <= NodeConnections.PIECE_BYTES)) {
-            answer.body().onComplete(content -> relayWhole(answer, content), this::broken);
+            reply.body().onComplete(content -> relayWhole(reply, content), this::broken);
         } else if (follows
                 || !exchange.onlyReads()
                 || readAhead.tryHold(
                         length == null ? READ_AHEAD_BYTES : Math.min(READ_AHEAD_BYTES, Long.parseLong(length)))) {
-            relayInPieces(answer, length == null);
+            relayInPieces(reply, length == null);
         } else {
-            answer.request().connection().close();
-            refuse(exchange.peer.intake.clients().refusal(MemoryUse.FORWARDS));
+            reply.request().connection().close();
+            refuse(exchange.peer.backPressure.clients().refusal(MemoryUse.FORWARDS));
         }
     }
 
@@ -290,41 +290,41 @@ final class ForwardedRequest {
         return withdrawn || exchange.hasEnded() || response.headWritten();
     }
 
-    private void copyHead(HttpClientResponse answer) {
-        ForwardedHeaders.copy(answer.headers(), response.headers());
-        if (exchange.target.isDurable() && answer.statusCode() == 201) {
+    private void copyHead(HttpClientResponse reply) {
+        ForwardedHeaders.copy(reply.headers(), response.headers());
+        if (exchange.target.isDurable() && reply.statusCode() == 201) {
             // The owner doesn't know which host the client has called.
             DurableHeaders.location(exchange);
         }
-        exchange.recordStatus(answer.statusCode());
-        response.setStatusCode(answer.statusCode());
+        exchange.recordStatus(reply.statusCode());
+        response.setStatusCode(reply.statusCode());
     }
 
-    private void relayWhole(HttpClientResponse answer, Buffer content) {
+    private void relayWhole(HttpClientResponse reply, Buffer content) {
         if (!isTooLate()) {
-            copyHead(answer);
+            copyHead(reply);
             exchange.frame(false);
             response.end(content);
         }
     }
 
-    private void relayInPieces(HttpClientResponse answer, boolean chunked) {
-        copyHead(answer);
+    private void relayInPieces(HttpClientResponse reply, boolean chunked) {
+        copyHead(reply);
         exchange.frame(chunked);
         // Of the protocol's responses, only event streams have no length.
         WholeEvents events = follows && chunked && exchange.target.isDurable() ? new WholeEvents(readAhead) : null;
-        relay(answer, response, events == null ? response::write : piece -> events.add(piece, response::write));
+        relay(reply, response, events == null ? response::write : piece -> events.add(piece, response::write));
         if (follows) {
             followers.add(this);
-            askForEnd = () -> NodeConnections.endOutput(answer.request().connection());
+            askForEnd = () -> NodeConnections.endOutput(reply.request().connection());
             exchange.onInputEnd = this::end;
-            if (exchange.peer.intake.inputEnded) {
+            if (exchange.peer.backPressure.inputEnded) {
                 end();
             }
         }
-        answer.end().onComplete(ended -> {
+        reply.end().onComplete(ended -> {
             followers.remove(this);
-            exchange.peer.intake.keepsEvents(0);
+            exchange.peer.backPressure.keepsEvents(0);
             readAhead.release();
             if (ended.failed() && (events == null || !events.mayEnd())) {
                 exchange.peer.close();
@@ -334,9 +334,9 @@ final class ForwardedRequest {
         });
     }
 
-    private void tunnel(HttpClientResponse answer) {
-        NetSocket owner = answer.netSocket().pause();
-        copyHead(answer);
+    private void tunnel(HttpClientResponse reply) {
+        NetSocket owner = reply.netSocket().pause();
+        copyHead(reply);
         response.putHeader(HttpHeaders.CONNECTION, HttpHeaders.UPGRADE);
         followers.add(this);
         var unused = exchange.peer.channel.closeFuture().addListener(closed -> {
@@ -370,9 +370,9 @@ final class ForwardedRequest {
             write.accept(piece);
             if (to.writeQueueFull()) {
                 from.pause();
-                exchange.peer.intake.keepsEvents(readAhead.bytes() > 0 ? 0 : READ_AHEAD_BYTES);
+                exchange.peer.backPressure.keepsEvents(readAhead.bytes() > 0 ? 0 : READ_AHEAD_BYTES);
                 to.drainHandler(drained -> {
-                    exchange.peer.intake.keepsEvents(0);
+                    exchange.peer.backPressure.keepsEvents(0);
                     from.resume();
                 });
             }

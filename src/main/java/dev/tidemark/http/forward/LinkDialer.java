@@ -59,12 +59,12 @@ public final class LinkDialer implements Dialer {
                 .onFailure(failure -> request.connection().close());
     }
 
-    private static Future<LinkSocket> socket(HttpClientResponse answer) {
-        answer.exceptionHandler(NodeConnections::broke);
-        if (answer.statusCode() != 101) {
-            return Future.failedFuture("it refuses a link with status " + answer.statusCode());
+    private static Future<LinkSocket> socket(HttpClientResponse response) {
+        response.exceptionHandler(NodeConnections::broke);
+        if (response.statusCode() != 101) {
+            return Future.failedFuture("it refuses a link with status " + response.statusCode());
         }
         return Future.succeededFuture(new TcpLink(
-                answer.netSocket(), ((ConnectionBase) answer.request().connection()).channel()));
+                response.netSocket(), ((ConnectionBase) response.request().connection()).channel()));
     }
 }

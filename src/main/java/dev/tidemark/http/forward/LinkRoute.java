@@ -50,7 +50,7 @@ final class LinkRoute {
     private void serve(LinkedShards calls, Exchange exchange, NetSocket socket) {
         // A link bounds its own output. As a client with much output, it would be the first to be cut when memory is
         // scarce.
-        exchange.peer.intake.uninstall();
+        exchange.peer.backPressure.uninstall();
         Promise<Void> stop = Promise.promise();
         stops.add(stop);
         calls.serve(new TcpLink(socket, exchange.peer.channel), stop.future()).onComplete(ended -> stops.remove(stop));

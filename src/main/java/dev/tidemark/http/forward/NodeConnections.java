@@ -73,10 +73,10 @@ final class NodeConnections {
 
     /** Makes a client's request ready to be sent to a node. If this fails, nothing was sent. */
     Future<HttpClientRequest> prepare(Exchange exchange, String url, boolean follows) {
-        Endpoint way = endpoints.computeIfAbsent(
+        Endpoint endpoint = endpoints.computeIfAbsent(
                 url, to -> new Endpoint(new RequestOptions().setAbsoluteURI(to), new HashSet<>()));
         HttpClient client = follows ? followers : exchange.onlyReads() ? reads : writes;
-        return client.request(way.address).andThen((onward, failure) -> {
+        return client.request(endpoint.address).andThen((onward, failure) -> {
             if (failure != null) {
                 // Other failures, such as a lack of sockets here or an expired certificate, aren't signs of death.
                 if (failure instanceof ConnectException
@@ -85,7 +85,7 @@ final class NodeConnections {
                 }
                 return;
             }
-            track(way, onward.connection());
+            track(endpoint, onward.connection());
             // A response that ended while its client was reading slowly may have left the pooled connection paused.
             ((VertxConnection) onward.connection()).doResume();
             onward.setMethod(exchange.request.method())
@@ -95,10 +95,10 @@ final class NodeConnections {
         });
     }
 
-    private static void track(Endpoint way, HttpConnection connection) {
+    private static void track(Endpoint endpoint, HttpConnection connection) {
         Channel channel = ((ConnectionBase) connection).channel();
-        if (way.open.add(channel)) {
-            var unused = channel.closeFuture().addListener(closed -> way.open.remove(channel));
+        if (endpoint.open.add(channel)) {
+            var unused = channel.closeFuture().addListener(closed -> endpoint.open.remove(channel));
             connection.exceptionHandler(NodeConnections::broke);
         }
     }
@@ -114,9 +114,9 @@ final class NodeConnections {
 
     /** Cuts the connections to dead nodes. Such a node may only be paused, and requests would then wait for it forever. */
     void closeDeadNodes() {
-        endpoints.forEach((url, way) -> {
-            if (!way.open.isEmpty() && shards.isDead(url)) {
-                for (Channel channel : List.copyOf(way.open)) {
+        endpoints.forEach((url, endpoint) -> {
+            if (!endpoint.open.isEmpty() && shards.isDead(url)) {
+                for (Channel channel : List.copyOf(endpoint.open)) {
                     // Without this, the kernel would keep sending, and an append could arrive long after its client has
                     // moved on.
                     channel.config().setOption(ChannelOption.SO_LINGER, 0);

@@ -70,7 +70,7 @@ public final class RequestForwarder {
     private final ForwardedHeaders headers;
     private final LinkRoute links;
     private final @Nullable AdminRoutes admin;
-    private final PauseDetector standstill;
+    private final PauseDetector pauseDetector;
     private final int bodyBytesMax;
 
     /** Forwarded subscriptions. */
@@ -99,7 +99,7 @@ public final class RequestForwarder {
                 vertx, shards, headers, options.trust(), http.timeouts().idleMs(), clock);
         links = new LinkRoute(options.calls());
         admin = options.admin() == null ? null : new AdminRoutes(options.admin(), nodes, options.forNodes());
-        standstill = new PauseDetector(vertx, clock);
+        pauseDetector = new PauseDetector(vertx, clock);
         bodyBytesMax = http.limits().bodyBytesMax();
     }
 
@@ -122,16 +122,16 @@ public final class RequestForwarder {
         if (stream == null || !exchange.caller().isKnown() || exchange.target.isAboutGroups()) {
             return false;
         }
-        Routing.Route way = options.forNodes() ? routing.chosen(exchange, stream) : routing.of(exchange, stream);
-        boolean endsHere = routing.endsHere(stream, way);
+        Routing.Route route = options.forNodes() ? routing.chosen(exchange, stream) : routing.of(exchange, stream);
+        boolean endsHere = routing.endsHere(stream, route);
         if (options.forNodes()) {
-            routing.correct(exchange, stream, way, endsHere);
+            routing.correct(exchange, stream, route, endsHere);
         }
-        if (way.merged()) {
+        if (route.merged()) {
             return false;
         }
-        if (isRelayed(exchange, way.shard())) {
-            String owner = endsHere ? options.ownUrl() : shards.clientUrl(way.shard());
+        if (isRelayed(exchange, route.shard())) {
+            String owner = endsHere ? options.ownUrl() : shards.clientUrl(route.shard());
             if (owner != null) {
                 exchange.response.headers().set(ForwardedHeaders.OWNER, owner);
             }
@@ -139,11 +139,11 @@ public final class RequestForwarder {
         }
         if (endsHere) {
             exchange.response.headers().set(ForwardedHeaders.OWNER, options.ownUrl());
-            exchange.member = way.member();
-            if (way.member() >= 0) {
-                exchange.response.headers().set(Routing.MEMBER, Integer.toString(way.member()));
+            exchange.member = route.member();
+            if (route.member() >= 0) {
+                exchange.response.headers().set(Routing.MEMBER, Integer.toString(route.member()));
             }
-            exchange.detour = new OwnRequest(exchange, stream, way);
+            exchange.detour = new OwnRequest(exchange, stream, route);
             return false;
         }
         if (exchange.onlyReads() || options.forNodes()) {
@@ -201,7 +201,7 @@ public final class RequestForwarder {
                 && exchange.target.isBelowStream("/tail")) {
             exchange.detour = new SlowTail(exchange, stream, request);
         }
-        if (!exchange.onlyReads() && standstill.hasJustEnded()) {
+        if (!exchange.onlyReads() && pauseDetector.hasJustEnded()) {
             // After a process pause, this write may be old and would undo newer ones. A short wait shows if its client
             // has gone.
             request.forwardLater();
@@ -246,17 +246,17 @@ public final class RequestForwarder {
     private final class OwnRequest implements Exchange.Detour {
         private final Exchange exchange;
         private final StreamName stream;
-        private final Routing.Route way;
+        private final Routing.Route route;
         private final int shard;
 
         /** Time at which the shard was first found to have left this node; 0 while it is here. */
         private long leftNs;
 
-        OwnRequest(Exchange exchange, StreamName stream, Routing.Route way) {
+        OwnRequest(Exchange exchange, StreamName stream, Routing.Route route) {
             this.exchange = exchange;
             this.stream = stream;
-            this.way = way;
-            shard = way.shard();
+            this.route = route;
+            shard = route.shard();
         }
 
         @Override
@@ -264,7 +264,7 @@ public final class RequestForwarder {
             Buffer body = exchange.onlyReads() ? Buffer.buffer() : exchange.body.kept();
             boolean undone = exchange.onlyReads()
                     || Problem.Stored.NO.text().equals(refusal.fields().get("stored"));
-            if (refusal.status() != 503 || !undone || body == null || routing.endsHere(stream, way)) {
+            if (refusal.status() != 503 || !undone || body == null || routing.endsHere(stream, route)) {
                 return false;
             }
             exchange.response.headers().remove(ForwardedHeaders.OWNER).remove(Routing.MEMBER);

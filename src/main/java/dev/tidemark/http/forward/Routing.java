@@ -53,8 +53,10 @@ final class Routing {
     /** Chooses the route of a client's request, by what this node knows now. */
     Route of(Exchange exchange, StreamName name) {
         Spread spread = spreads == null ? null : spreads.known(name);
-        Route way = plain(exchange, name, spread != null);
-        return spread != null && way.mustBeWhole ? toMember(name, memberFor(exchange, spread), spread.members()) : way;
+        Route route = plain(exchange, name, spread != null);
+        return spread != null && route.mustBeWhole
+                ? toMember(name, memberFor(exchange, spread), spread.members())
+                : route;
     }
 
     /** The route that another node has chosen for a request. */
@@ -97,50 +99,50 @@ final class Routing {
     }
 
     /** True if the route ends on this node, and the shard's record agrees with it. */
-    boolean endsHere(StreamName name, Route way) {
-        if (!shards.isHere(way.shard)) {
+    boolean endsHere(StreamName name, Route route) {
+        if (!shards.isHere(route.shard)) {
             return false;
         }
-        if (spreads == null || (way.member < 0 && !way.mustBeWhole)) {
+        if (spreads == null || (route.member < 0 && !route.mustBeWhole)) {
             return true;
         }
-        LiveStream member = spreads.member(name, Math.max(0, way.member));
-        return way.mustBeWhole
+        LiveStream member = spreads.member(name, Math.max(0, route.member));
+        return route.mustBeWhole
                 ? member == null
                 : member != null
-                        && member.settings().spread() == way.members
+                        && member.settings().spread() == route.members
                         && Objects.requireNonNull(member.membership()).isLive();
     }
 
     /** Adds a header that corrects the sending node's guess about the stream. */
-    void correct(Exchange exchange, StreamName name, Route way, boolean accepted) {
-        if (spreads == null || !shards.isHere(way.shard)) {
+    void correct(Exchange exchange, StreamName name, Route route, boolean accepted) {
+        if (spreads == null || !shards.isHere(route.shard)) {
             return;
         }
-        Spread spread = way.shard == spreads.shardOf(name, 0) ? spreads.known(name) : null;
-        if (spread != null && way.member < 0) {
+        Spread spread = route.shard == spreads.shardOf(name, 0) ? spreads.known(name) : null;
+        if (spread != null && route.member < 0) {
             exchange.response.putHeader(SPREAD, spread.text());
-        } else if (!accepted && way.member >= 0) {
+        } else if (!accepted && route.member >= 0) {
             exchange.response.putHeader(SPREAD, "none");
-            spreads.repairMember(name, way.member);
+            spreads.repairMember(name, route.member);
         }
     }
 
     /** Writes the route into a request for another node. */
-    static void write(Route way, MultiMap to) {
-        if (way.member >= 0) {
-            to.set(MEMBER, way.member + "/" + way.members);
+    static void write(Route route, MultiMap to) {
+        if (route.member >= 0) {
+            to.set(MEMBER, route.member + "/" + route.members);
         } else {
             to.remove(MEMBER);
         }
     }
 
     /** Applies a correction from another node's response, and removes its header. */
-    void learn(StreamName name, MultiMap answer) {
-        String told = spreads == null ? null : answer.get(SPREAD);
-        if (spreads != null && told != null) {
-            answer.remove(SPREAD);
-            Optional.ofNullable(Spread.parseOrNull(name, told))
+    void learn(StreamName name, MultiMap response) {
+        String reported = spreads == null ? null : response.get(SPREAD);
+        if (spreads != null && reported != null) {
+            response.remove(SPREAD);
+            Optional.ofNullable(Spread.parseOrNull(name, reported))
                     .ifPresentOrElse(spreads::learn, () -> spreads.forget(name));
         }
     }

@@ -93,8 +93,8 @@ final class StreamList {
      */
     private Future<NodePage> ask(String url) {
         return send(url, exchange.target.inAscii())
-                .compose(answer ->
-                        answer.statusCode() == 400 && ofStreams != null ? walk(url, ofStreams) : pageOf(answer))
+                .compose(response ->
+                        response.statusCode() == 400 && ofStreams != null ? walk(url, ofStreams) : pageOf(response))
                 .timeout(RESPONSE_MS, TimeUnit.MILLISECONDS);
     }
 
@@ -115,12 +115,12 @@ final class StreamList {
                         .send());
     }
 
-    private static Future<NodePage> pageOf(HttpClientResponse answer) {
-        return answer.statusCode() == 200
-                ? answer.body()
+    private static Future<NodePage> pageOf(HttpClientResponse response) {
+        return response.statusCode() == 200
+                ? response.body()
                         .map(body ->
-                                new NodePage(List.of(answer.getHeader(SHARDS).split(",", -1)), body))
-                : Future.failedFuture("the node responded with status " + answer.statusCode());
+                                new NodePage(List.of(response.getHeader(SHARDS).split(",", -1)), body))
+                : Future.failedFuture("the node responded with status " + response.statusCode());
     }
 
     private Future<Buffer> gathered(List<NodePage> pages) {

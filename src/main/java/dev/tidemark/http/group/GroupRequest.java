@@ -89,7 +89,7 @@ public final class GroupRequest {
                 exchange.body.release();
                 return then.apply(of(body)).<Void>mapEmpty().otherwiseEmpty();
             };
-            ReadLane lane = exchange.peer.intake.clients().journal;
+            ReadLane lane = exchange.peer.backPressure.clients().journal;
             exchange.on(
                     body.length() <= SMALL_BYTES_MAX
                             ? parse.get()

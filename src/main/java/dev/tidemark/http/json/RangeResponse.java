@@ -205,7 +205,7 @@ public final class RangeResponse {
     /** Continues after a page without a line. Only a write shows whether a client that has closed its sending side is still connected. */
     private void searchOn(Scan scan, Cursor reached) {
         out = new JsonOut(0);
-        boolean leaving = exchange.peer.intake.inputEnded;
+        boolean leaving = exchange.peer.backPressure.inputEnded;
         if (exchange.nowNs() - lastLineNs < (leaving ? LEAVING_HEARTBEAT_NS : HEARTBEAT_NS) || !(control || leaving)) {
             exchange.later(() -> pull(scan));
         } else if (control) {

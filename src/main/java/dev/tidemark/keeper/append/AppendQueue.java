@@ -510,14 +510,14 @@ public final class AppendQueue {
             PendingAppend append = takeWaiting();
             append.fail(notReady(append, why));
         }
-        long answerMs = loop.responseMsMax();
+        long responseMs = loop.responseMsMax();
         for (PendingAppend append : inFlight) {
-            if (context.sinceMs(append.sinceNs) <= (append.refusedForNow ? waitMs : answerMs)) {
+            if (context.sinceMs(append.sinceNs) <= (append.refusedForNow ? waitMs : responseMs)) {
                 break;
             }
             append.fail(append.refusedForNow ? notReady(append, why) : unanswered());
         }
-        producers.expire(loop.openMsMax(), answerMs + roomMs, context.clock.monotonicNs());
+        producers.expire(loop.openMsMax(), responseMs + roomMs, context.clock.monotonicNs());
     }
 
     private Problem unanswered() {
@@ -547,13 +547,13 @@ public final class AppendQueue {
     }
 
     /** Fails all appends, whatever state they are in, because the stripe's keeper has failed. */
-    public void abandonAll(KeeperFailure breakdown) {
-        drainInFlight().forEach(append -> append.abandon(breakdown.problem(Stored.UNKNOWN)));
+    public void abandonAll(KeeperFailure keeperFailure) {
+        drainInFlight().forEach(append -> append.abandon(keeperFailure.problem(Stored.UNKNOWN)));
         List<PendingAppend> left = producers.takeWaiting();
         while (!waiting.isEmpty()) {
             left.add(takeWaiting());
         }
-        left.forEach(append -> append.abandon(breakdown.problem(append.storedIfDropped)));
+        left.forEach(append -> append.abandon(keeperFailure.problem(append.storedIfDropped)));
         // The append during which the keeper failed may have reserved memory.
         hold(-heapBytes);
     }

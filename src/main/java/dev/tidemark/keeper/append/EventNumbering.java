@@ -132,8 +132,9 @@ public final class EventNumbering {
                     : mint.imported(event.importId().position());
             Position id = window == null ? entry : window.place(event, entry, stream.settings());
             boolean late = window != null && window.wasLate();
-            String told = numbered.size() == append.events.size() - 1 ? highest : null;
-            EventExtras extras = carried.isEmpty() && told == null ? null : new EventExtras(null, null, carried, told);
+            String reported = numbered.size() == append.events.size() - 1 ? highest : null;
+            EventExtras extras =
+                    carried.isEmpty() && reported == null ? null : new EventExtras(null, null, carried, reported);
             carried = List.of();
             numbered.add(
                     new Event(id, entry, nextOrdinal++, event.time(), late, event.type(), extras, event.payload()));
@@ -165,7 +166,7 @@ public final class EventNumbering {
         if (last != null) {
             return last;
         }
-        if (stream.siblings != null
+        if (stream.memberProgress != null
                 && !stream.settings().isCollection()
                 && (events.get(0).importId() != null || append.expectedEnd != null)) {
             return Problem.badRequest(

@@ -67,11 +67,11 @@ public final class ProducerHistory {
             this.keptMs = keptMs;
         }
 
-        ClientSlots places() {
+        ClientSlots slots() {
             if (counted == null) {
-                ClientSlots places = new ClientSlots(max);
-                writers.values().forEach(of -> places.take(of.client));
-                counted = places;
+                ClientSlots slots = new ClientSlots(max);
+                writers.values().forEach(of -> slots.take(of.client));
+                counted = slots;
             }
             return counted;
         }
@@ -100,7 +100,7 @@ public final class ProducerHistory {
                     writers.put(of.id, of);
                 }
             }
-            if (writers.size() > max && writers.size() > places().maxInAll()) {
+            if (writers.size() > max && writers.size() > slots().maxInAll()) {
                 forget(writers.keySet().iterator().next());
             }
         }
@@ -166,7 +166,7 @@ public final class ProducerHistory {
         int taken = producers.writers.size() + underWay;
         return taken < producers.max
                 || forgetSilent(nowMs - SILENT_MS)
-                || producers.places().hasOneFor(client, taken);
+                || producers.slots().hasOneFor(client, taken);
     }
 
     /**
@@ -181,7 +181,7 @@ public final class ProducerHistory {
             if (!of.isOlderThan(ms)) {
                 break;
             }
-            most = most == null || producers.places().holdsMore(of.client, most) ? of.client : most;
+            most = most == null || producers.slots().holdsMore(of.client, most) ? of.client : most;
             silent.add(producer);
         }
         String client = most;
@@ -202,7 +202,7 @@ public final class ProducerHistory {
     boolean hasPlaceForKey(String client, int underWay, long nowMs) {
         keys.expire(nowMs);
         int taken = keys.writers.size() + underWay;
-        return taken < keys.max || keys.places().hasOneFor(client, taken);
+        return taken < keys.max || keys.slots().hasOneFor(client, taken);
     }
 
     int keysMax() {

@@ -67,13 +67,13 @@ final class ProducerTable {
 
     private final ProducerHistory history;
     private final KeeperLimits limits;
-    private final Map<Producer, PendingRequests> turns = new HashMap<>(2);
+    private final Map<Producer, PendingRequests> requestsByProducer = new HashMap<>(2);
     /** Writers that have a waiting request and none in progress. */
     private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
     private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
 
-    private HistoryState knowledge = HistoryState.NONE;
+    private HistoryState historyState = HistoryState.NONE;
     private long restoreAtNs = Long.MIN_VALUE;
     private int keysUnderWay;
     private int newProducersUnderWay;
@@ -101,22 +101,22 @@ final class ProducerTable {
 
     /** True if the history should be restored now. */
     boolean wantsHistory(long nowNs) {
-        return knowledge == HistoryState.NONE && !unknown.isEmpty() && nowNs >= restoreAtNs;
+        return historyState == HistoryState.NONE && !unknown.isEmpty() && nowNs >= restoreAtNs;
     }
 
     void restoring() {
-        knowledge = HistoryState.BEING_RESTORED;
+        historyState = HistoryState.BEING_RESTORED;
     }
 
     void restored(List<StoredRequest> requests, long nowMs) {
         history.rememberAll(requests);
         history.expire(nowMs);
-        knowledge = HistoryState.WHOLE;
+        historyState = HistoryState.WHOLE;
     }
 
     /** Sets the time of the next attempt to restore the history. The requests keep waiting. */
     void notRestored(long retryAtNs) {
-        knowledge = HistoryState.NONE;
+        historyState = HistoryState.NONE;
         restoreAtNs = retryAtNs;
     }
 
@@ -131,13 +131,13 @@ final class ProducerTable {
         if (append.request == null || append.isProducersCurrent) {
             return true;
         }
-        if (knowledge != HistoryState.WHOLE) {
+        if (historyState != HistoryState.WHOLE) {
             if (mayWait(append)) {
                 unknown.add(append);
             }
             return false;
         }
-        PendingRequests turn = turns.get(writer(append));
+        PendingRequests turn = requestsByProducer.get(writer(append));
         return (turn == null || turn.isOver()) ? decide(append, nowMs) : admitAfterPending(turn, append, nowMs);
     }
 
@@ -244,7 +244,7 @@ final class ProducerTable {
     }
 
     private void begin(PendingAppend append, boolean isNew) {
-        PendingRequests turn = turns.computeIfAbsent(writer(append), fresh -> new PendingRequests());
+        PendingRequests turn = requestsByProducer.computeIfAbsent(writer(append), fresh -> new PendingRequests());
         turn.underWay = append;
         append.isProducersCurrent = true;
         append.whenDropped = () -> notStored(append);
@@ -295,7 +295,7 @@ final class ProducerTable {
     private void endRequest(PendingAppend append) {
         append.whenDropped = null;
         Producer writer = writer(append);
-        PendingRequests turn = turns.get(writer);
+        PendingRequests turn = requestsByProducer.get(writer);
         if (!append.isProducersCurrent || turn == null || turn.underWay != append) {
             return;
         }
@@ -303,7 +303,7 @@ final class ProducerTable {
         countUnderWay(writer.isIdempotencyKey(), turn.isNew, -1);
         turn.underWay = null;
         if (turn.waiting.isEmpty()) {
-            turns.remove(writer);
+            requestsByProducer.remove(writer);
         } else {
             ready.add(writer);
         }
@@ -315,7 +315,7 @@ final class ProducerTable {
      */
     @Nullable
     PendingAppend nextReady(long nowMs, long nowNs) {
-        while (knowledge == HistoryState.WHOLE && !unknown.isEmpty()) {
+        while (historyState == HistoryState.WHOLE && !unknown.isEmpty()) {
             PendingAppend append = unknown.remove();
             noLongerWaits(append);
             append.sinceNs = nowNs;
@@ -324,11 +324,11 @@ final class ProducerTable {
             }
         }
         for (Producer writer = ready.peek(); writer != null; writer = ready.peek()) {
-            PendingRequests turn = turns.get(writer);
+            PendingRequests turn = requestsByProducer.get(writer);
             if (turn == null || turn.underWay != null || turn.waiting.isEmpty()) {
                 ready.remove();
                 if (turn != null && turn.isOver()) {
-                    turns.remove(writer);
+                    requestsByProducer.remove(writer);
                 }
                 continue;
             }
@@ -349,7 +349,7 @@ final class ProducerTable {
 
     /** True if no writer has a request in progress or waiting. */
     boolean isQuiet() {
-        return turns.isEmpty() && waiting == 0;
+        return requestsByProducer.isEmpty() && waiting == 0;
     }
 
     /** True if an earlier try of the same request may be stored, because it is remembered, or its outcome or the history isn't known. */
@@ -357,11 +357,11 @@ final class ProducerTable {
         if (append.request == null) {
             return false;
         }
-        if (knowledge != HistoryState.WHOLE
+        if (historyState != HistoryState.WHOLE
                 || (!append.isProducersCurrent && isRemembered(append.request.producer()))) {
             return true;
         }
-        PendingRequests turn = turns.get(writer(append));
+        PendingRequests turn = requestsByProducer.get(writer(append));
         PendingAppend underWay = turn == null ? null : turn.underWay;
         return underWay != null
                 && underWay != append
@@ -390,7 +390,7 @@ final class ProducerTable {
         List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > openMs);
         failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
-        for (PendingRequests turn : turns.values()) {
+        for (PendingRequests turn : requestsByProducer.values()) {
             late.addAll(take(turn.waiting, append -> ageMs(append, nowNs) > waitMs));
         }
         failAll(late, "what is under way of the same producer has no answer yet");
@@ -407,7 +407,7 @@ final class ProducerTable {
     /** Removes and returns all waiting requests; the caller responds to them. */
     List<PendingAppend> takeWaiting() {
         List<PendingAppend> all = take(unknown, append -> true);
-        turns.values().forEach(turn -> all.addAll(take(turn.waiting, append -> true)));
+        requestsByProducer.values().forEach(turn -> all.addAll(take(turn.waiting, append -> true)));
         return all;
     }
 

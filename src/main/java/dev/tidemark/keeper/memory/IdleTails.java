@@ -24,7 +24,7 @@ public final class IdleTails {
     private final Clock clock;
 
     /** The cached tails, oldest first. */
-    private final Map<KeeperStream, CachedTail> kept = new LinkedHashMap<>();
+    private final Map<KeeperStream, CachedTail> cached = new LinkedHashMap<>();
 
     IdleTails(MemoryEviction memory, Clock clock) {
         this.memory = memory;
@@ -34,27 +34,27 @@ public final class IdleTails {
     /** Caches events if they end with the stream's newest one, outnumber the cached ones, and fit into spare memory. */
     public void keep(KeeperStream stream, List<Slice> newest) {
         if (!stream.isIdleAndWhole()
-                || !newest.get(newest.size() - 1).last().equals(stream.idling().last)
+                || !newest.get(newest.size() - 1).last().equals(stream.idleState().last)
                 || Slice.count(newest) <= Slice.count(stream.idleTail())) {
             return;
         }
         long bytes = STREAM_BYTES + Pinned.bytes(newest);
         if (memory.budget.hasSpare(bytes)) {
             drop(stream);
-            kept.put(stream, new CachedTail(bytes, clock.monotonicNs()));
+            cached.put(stream, new CachedTail(bytes, clock.monotonicNs()));
             memory.changed(bytes);
-            stream.idling().tail = newest;
+            stream.idleState().tail = newest;
         }
     }
 
     /** Drops a stream's tail, and returns the freed bytes. */
     @CanIgnoreReturnValue
     public long drop(KeeperStream stream) {
-        CachedTail gone = kept.remove(stream);
+        CachedTail gone = cached.remove(stream);
         if (gone == null) {
             return 0;
         }
-        stream.idling().tail = List.of();
+        stream.idleState().tail = List.of();
         memory.changed(-gone.bytes);
         return gone.bytes;
     }
@@ -62,8 +62,8 @@ public final class IdleTails {
     /** Drops the oldest tails until {@code wanted} bytes are freed or none is left. Returns the freed bytes. */
     long free(long wanted) {
         long freed = 0;
-        while (freed < wanted && !kept.isEmpty()) {
-            freed += drop(kept.keySet().iterator().next());
+        while (freed < wanted && !cached.isEmpty()) {
+            freed += drop(cached.keySet().iterator().next());
         }
         return freed;
     }
@@ -71,9 +71,9 @@ public final class IdleTails {
     /** Drops the tails that nobody has read for between one and two times {@code idleMs}. */
     public void expire(long idleMs) {
         long nowNs = clock.monotonicNs();
-        while (!kept.isEmpty()) {
+        while (!cached.isEmpty()) {
             Map.Entry<KeeperStream, CachedTail> oldest =
-                    kept.entrySet().iterator().next();
+                    cached.entrySet().iterator().next();
             KeeperStream stream = oldest.getKey();
             CachedTail tail = oldest.getValue();
             if (nowNs - tail.sinceNs < idleMs * 1_000_000) {
@@ -83,8 +83,8 @@ public final class IdleTails {
                 drop(stream);
             } else {
 
-                kept.remove(stream);
-                kept.put(stream, new CachedTail(tail.bytes, nowNs));
+                cached.remove(stream);
+                cached.put(stream, new CachedTail(tail.bytes, nowNs));
             }
         }
     }

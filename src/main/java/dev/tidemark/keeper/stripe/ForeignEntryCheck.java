@@ -78,9 +78,9 @@ public final class ForeignEntryCheck {
                         return !census.exists();
                     });
                 })
-                .onComplete(looked -> {
+                .onComplete(checked -> {
                     isChecking = false;
-                    voidedSeen = looked.succeeded() ? seen : voidedSeen;
+                    voidedSeen = checked.succeeded() ? seen : voidedSeen;
                 });
     }
 
@@ -154,33 +154,33 @@ public final class ForeignEntryCheck {
 
         private final Clock clock;
         private final Collection<S> stripes;
-        private final Consumer<S> look;
+        private final Consumer<S> check;
         private final Deque<S> round = new ArrayDeque<>();
-        private long lookedNs;
+        private long checkedNs;
         private long roundAtNs;
 
         /**
          * @param stripes a live view of the keeper's stripes
-         * @param look checks one stripe
+         * @param check checks one stripe
          */
-        public Rounds(Clock clock, Collection<S> stripes, Consumer<S> look) {
+        public Rounds(Clock clock, Collection<S> stripes, Consumer<S> check) {
             this.clock = clock;
             this.stripes = stripes;
-            this.look = look;
-            this.lookedNs = clock.monotonicNs();
-            this.roundAtNs = lookedNs + ROUND_NS_MIN;
+            this.check = check;
+            this.checkedNs = clock.monotonicNs();
+            this.roundAtNs = checkedNs + ROUND_NS_MIN;
         }
 
         public void tick() {
             long nowNs = clock.monotonicNs();
-            long looks = Math.min(LOOKS_MAX, (nowNs - lookedNs) / LOOK_NS);
-            lookedNs = looks == LOOKS_MAX ? nowNs : lookedNs + looks * LOOK_NS;
+            long checks = Math.min(LOOKS_MAX, (nowNs - checkedNs) / LOOK_NS);
+            checkedNs = checks == LOOKS_MAX ? nowNs : checkedNs + checks * LOOK_NS;
             if (round.isEmpty() && nowNs - roundAtNs >= 0) {
                 round.addAll(stripes);
                 roundAtNs = nowNs + ROUND_NS_MIN;
             }
-            for (int i = 0; i < looks * STRIPES_A_LOOK && !round.isEmpty(); i++) {
-                look.accept(round.remove());
+            for (int i = 0; i < checks * STRIPES_A_LOOK && !round.isEmpty(); i++) {
+                check.accept(round.remove());
             }
         }
     }

@@ -32,18 +32,18 @@ final class LastIdRepair {
     private final StripeAppender appender;
     private final Mint mint;
     private final long expectedMs;
-    private final ExpectedEntry witness;
+    private final ExpectedEntry expected;
 
     /**
      * @param expectedMs latest time of our ids, as far as is known here
-     * @param witness an entry that the key must have if it is this stripe's
+     * @param expected an entry that the key must have if it is this stripe's
      */
-    LastIdRepair(StripeContext context, StripeAppender appender, Mint mint, long expectedMs, ExpectedEntry witness) {
+    LastIdRepair(StripeContext context, StripeAppender appender, Mint mint, long expectedMs, ExpectedEntry expected) {
         this.context = context;
         this.appender = appender;
         this.mint = mint;
         this.expectedMs = Math.max(expectedMs, mint.last().ms());
-        this.witness = witness;
+        this.expected = expected;
     }
 
     /** Starts the mint above the key's position. Creates the key if there is none. Returns the state that was found. */
@@ -62,7 +62,7 @@ final class LastIdRepair {
 
     /** The state of this stripe's own key. A foreign key under its name is moved aside first. */
     private Future<LiveLogState> ownState() {
-        return appender.verifyKey(context.stripe, witness).compose(displaced -> {
+        return appender.verifyKey(context.stripe, expected).compose(displaced -> {
             if (!displaced.to().isEmpty()) {
                 context.loop.counters.quarantined.add(displaced.entries());
                 LOG.warn(

@@ -99,7 +99,7 @@ public final class Reconnect {
                         appender,
                         context.mint,
                         Math.max(context.nowMs(), context.loop.reservation.furthestMs()),
-                        context.acknowledged.witness())
+                        context.acknowledged.expected())
                 .startAbove()
                 .compose(there -> withoutReturned(appender, there))
                 .compose(there -> {
@@ -176,7 +176,7 @@ public final class Reconnect {
             LOG.warn("stripe {} can't resume yet: {}", context.stripe, why);
         }
         trouble = why;
-        refusal = cause instanceof LiveLogException answer && answer.kind().isResponse() ? answer : null;
+        refusal = cause instanceof LiveLogException response && response.kind().isResponse() ? response : null;
         context.loop.notOpened(cause);
         // Foreign data under one stream's key doesn't count as stuck: health only warns, and the server stays ready.
         if (lastsTooLong() && (refusal == null || refusal.kind() != LiveLogException.Kind.WRONG_KEY)) {

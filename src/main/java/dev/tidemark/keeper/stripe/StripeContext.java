@@ -47,8 +47,8 @@ public final class StripeContext {
      * bound, so a clock that was wrong while nothing was stored changes nothing.
      */
     public long nowMs() {
-        MemberProgress siblings = stream.siblings;
-        long timeMs = siblings == null ? clock.wallMs() : siblings.idTimeMs(clock.wallMs());
+        MemberProgress memberProgress = stream.memberProgress;
+        long timeMs = memberProgress == null ? clock.wallMs() : memberProgress.idTimeMs(clock.wallMs());
         return Math.max(Math.max(reachedMs, mint.last().ms()), timeMs);
     }
 

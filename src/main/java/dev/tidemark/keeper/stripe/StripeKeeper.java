@@ -75,9 +75,9 @@ public final class StripeKeeper extends StripeOwner {
     private final EventNumbering numbering;
     private final Reconnect reconnect;
     private final ForeignEntryCheck foreignEntries;
-    private final LossRecorder lossRecord;
+    private final LossRecorder lossRecorder;
     /** The failure of the keeper before this one, if there was one. */
-    private KeeperFailure lastBreakdown;
+    private KeeperFailure lastFailure;
 
     private State state = State.COLD;
     /** Monotonic time of the last connection that was lost with appends in flight; 0 if there was none. */
@@ -88,13 +88,13 @@ public final class StripeKeeper extends StripeOwner {
     /** The last opening or resumption. If it is still in progress, it may create the key. */
     private Future<Void> lastTransition = Future.succeededFuture();
 
-    /** @param lastBreakdown the failure of the keeper that this one replaces */
-    public StripeKeeper(KeeperStream stream, int index, Keeper keeper, KeeperFailure lastBreakdown) {
+    /** @param lastFailure the failure of the keeper that this one replaces */
+    public StripeKeeper(KeeperStream stream, int index, Keeper keeper, KeeperFailure lastFailure) {
         super(stream, index, keeper.loop);
-        this.lastBreakdown = lastBreakdown;
+        this.lastFailure = lastFailure;
         this.keeper = keeper;
         this.numbering = new EventNumbering(context, memory);
-        this.lossRecord = new LossRecorder(context, memory);
+        this.lossRecorder = new LossRecorder(context, memory);
         this.reconnect = new Reconnect(context, memory);
         this.foreignEntries = new ForeignEntryCheck(context, memory, numbering.voided);
     }
@@ -117,7 +117,7 @@ public final class StripeKeeper extends StripeOwner {
             } else if (!clockTrouble.isEmpty()) {
                 append.fail(Problem.clock(queue.storedBefore(append), clockTrouble));
             } else if (mustWait()) {
-                append.fail(lastBreakdown.problem(queue.storedBefore(append)));
+                append.fail(lastFailure.problem(queue.storedBefore(append)));
             } else if (state == State.OPEN && queue.firstWaiting() == null) {
                 send(append);
             } else if (state == State.PARTED && reconnect.lastsTooLong()) {
@@ -144,11 +144,11 @@ public final class StripeKeeper extends StripeOwner {
             NewEntries entries = numbering.entries(append, appender);
             queue.packed(append);
             appender.append(context.stripe, entries)
-                    .onComplete(answer -> guard(List.of(append), () -> {
-                        if (answer.succeeded()) {
+                    .onComplete(response -> guard(List.of(append), () -> {
+                        if (response.succeeded()) {
                             acknowledged(append);
                         } else {
-                            failed(append, answer.cause());
+                            failed(append, response.cause());
                         }
                     }));
             loop.appendSent();
@@ -191,13 +191,13 @@ public final class StripeKeeper extends StripeOwner {
         loop.responded();
         if (queue.followsUnknownOutcome(append)) {
             append.decidedByFence = true;
-            afterAnswer();
+            afterResponse();
         } else if (queue.removeInFlight(append)) {
             store(append);
             memory.publish();
             foldIfFinished();
             append.succeed();
-            afterAnswer();
+            afterResponse();
         }
     }
 
@@ -243,12 +243,12 @@ public final class StripeKeeper extends StripeOwner {
             append.decidedByFence = true;
             append.refusedForNow = true;
             disconnect();
-            afterAnswer();
+            afterResponse();
         } else if (queue.removeInFlight(append)) {
             numbering.refused(append, queue.inFlight().isEmpty());
             Problem refusal = Refusals.refused(failure);
             if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY && queue.retryAfterOom(append, refusal)) {
-                afterAnswer();
+                afterResponse();
                 return;
             }
             append.fail(refusal);
@@ -257,11 +257,11 @@ public final class StripeKeeper extends StripeOwner {
             } else if (failure.kind() == LiveLogException.Kind.NOT_SENT && loop.appender() == null) {
                 disconnect();
             }
-            afterAnswer();
+            afterResponse();
         }
     }
 
-    private void afterAnswer() {
+    private void afterResponse() {
         if (state == State.PARTED) {
             tryResume();
         } else {
@@ -289,7 +289,7 @@ public final class StripeKeeper extends StripeOwner {
 
     /** Handles an unexpected failure: fails all appends, and lets another keeper take over. */
     private void breakDown(Throwable failure, List<PendingAppend> concerned) {
-        KeeperFailure now = lastBreakdown.next(context.stripe, failure, loop.clock.monotonicNs(), context.mint.last());
+        KeeperFailure now = lastFailure.next(context.stripe, failure, loop.clock.monotonicNs(), context.mint.last());
         concerned.forEach(append -> append.abandon(now.problem(Problem.Stored.UNKNOWN)));
         become(State.CLOSED);
         queue.abandonAll(now);
@@ -300,7 +300,7 @@ public final class StripeKeeper extends StripeOwner {
 
     /** True if it is too early to open the stripe again after the failure of its last keeper. */
     private boolean mustWait() {
-        return state == State.COLD && lastBreakdown.pauses(loop.clock.monotonicNs());
+        return state == State.COLD && lastFailure.pauses(loop.clock.monotonicNs());
     }
 
     // ---- opening ----
@@ -312,12 +312,12 @@ public final class StripeKeeper extends StripeOwner {
             return Future.failedFuture(stream.gone());
         }
         if (mustWait()) {
-            return Future.failedFuture(lastBreakdown.problem(Problem.Stored.NO));
+            return Future.failedFuture(lastFailure.problem(Problem.Stored.NO));
         }
         Future<Void> outcome = opening.future();
         if (state == State.COLD) {
             become(State.OPENING);
-            Future<StripeOpening> found = StripeOpening.open(context, lastBreakdown);
+            Future<StripeOpening> found = StripeOpening.open(context, lastFailure);
             lastTransition = found.mapEmpty();
             found.compose(this::storeLoss)
                     .onComplete(opened -> guard(NONE, () -> {
@@ -336,7 +336,7 @@ public final class StripeKeeper extends StripeOwner {
         if (state != State.OPENING) {
             return Future.succeededFuture(found);
         }
-        Future<Void> stored = lossRecord.keep(found);
+        Future<Void> stored = lossRecorder.keep(found);
         keeper.watch(this);
         return stored.map(found);
     }
@@ -365,7 +365,7 @@ public final class StripeKeeper extends StripeOwner {
 
     private void openFailed(Throwable cause) {
         become(State.COLD);
-        lastBreakdown = lastBreakdown.again(loop.clock.monotonicNs());
+        lastFailure = lastFailure.again(loop.clock.monotonicNs());
         loop.notOpened(cause);
         RuntimeException problem = Refusals.notOpened(cause);
         Promise<Void> failed = opening;
@@ -482,11 +482,11 @@ public final class StripeKeeper extends StripeOwner {
     public void tick() {
         guard(NONE, () -> {
             PendingAppend first = queue.firstWaiting();
-            if (state == State.COLD && (lastBreakdown.happened() || (first != null && queue.maySend(first)))) {
+            if (state == State.COLD && (lastFailure.happened() || (first != null && queue.maySend(first)))) {
                 open();
             }
             if (state != State.CLOSED) {
-                lossRecord.tick();
+                lossRecorder.tick();
             }
             memory.tick();
             long waitMs = switch (state) {
@@ -504,13 +504,13 @@ public final class StripeKeeper extends StripeOwner {
     public long tickMs() {
         boolean waits = switch (state) {
             case PARTED, RESUMING -> true;
-            case COLD -> lastBreakdown.happened() || !isQuiet();
+            case COLD -> lastFailure.happened() || !isQuiet();
             default -> queue.hasWaiting();
         };
         if (waits) {
             return Keeper.TICK_MS;
         }
-        return isQuiet() && !lossRecord.isDue() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
+        return isQuiet() && !lossRecorder.isDue() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
     /** Skips ticks until the active chunk is due, because thousands of streams may have no other deadline. */
@@ -536,12 +536,12 @@ public final class StripeKeeper extends StripeOwner {
     public boolean mayBecomeIdle(@Nullable Position folded, Position lostThrough) {
         if (!queue.isEmpty()
                 || stream.hasFollowers()
-                || lossRecord.isDue()
+                || lossRecorder.isDue()
                 || (disconnectedNs != 0 && context.sinceMs(disconnectedNs) < LATE_APPEND_MS)) {
             return false;
         }
         if (folded == null) {
-            return state == State.COLD && stream.idling().isUnopened();
+            return state == State.COLD && stream.idleState().isUnopened();
         }
         boolean isArchived = state == State.OPEN
                 && memory.window() == null
@@ -562,7 +562,7 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public Position seal() {
         if (!memory.isOpen()) {
-            throw state == State.CLOSED ? stream.gone() : lastBreakdown.problem(Problem.Stored.NO);
+            throw state == State.CLOSED ? stream.gone() : lastFailure.problem(Problem.Stored.NO);
         }
         return memory.seal();
     }

@@ -110,11 +110,11 @@ public final class StripeMemory {
         opened.newest.forEach(this::store);
         timeline.seal();
         usedNs = context.clock.monotonicNs();
-        MemberProgress siblings = stream.siblings;
-        if (siblings != null) {
+        MemberProgress memberProgress = stream.memberProgress;
+        if (memberProgress != null) {
             // This frontier may have been reported to readers of the whole stream as final.
             context.reached(frontier().position().ms() + 1);
-            siblings.opened(context.nowMs());
+            memberProgress.opened(context.nowMs());
         }
     }
 

@@ -148,8 +148,8 @@ public final class StripeOpening {
                 .compose(archived -> {
                     StripeOpening opening = new StripeOpening(context, appender, archived, before);
                     return opening.findArchivedFinish()
-                            .compose(
-                                    looked -> context.stream.idling().restoreKeys(context.stream, archived.watermark()))
+                            .compose(checked ->
+                                    context.stream.idleState().restoreKeys(context.stream, archived.watermark()))
                             .compose(restored -> opening.fence())
                             .compose(opening::findEventsAroundRecorded)
                             .compose(found -> opening.load())
@@ -207,11 +207,11 @@ public final class StripeOpening {
         // If later acknowledgements may be missing, the stored entry may be folded and trimmed by now. Then the key
         // needn't hold it.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
-        ExpectedEntry witness = mustBeThere ? acknowledged.witness() : ExpectedEntry.NONE;
+        ExpectedEntry expected = mustBeThere ? acknowledged.expected() : ExpectedEntry.NONE;
         Future<Boolean> wentBack = acknowledged.isCertain()
                 ? Future.succeededFuture(false)
                 : reservation.acknowledged().isRedisOlder();
-        return new LastIdRepair(context, appender, mint, reservation.furthestMs(), witness)
+        return new LastIdRepair(context, appender, mint, reservation.furthestMs(), expected)
                 .startAbove()
                 .compose(there ->
                         wentBack.onSuccess(older -> isRedisOlder = older).map(there))

@@ -84,7 +84,7 @@ public final class AofScrubber {
         }
         // Redis refuses while a rewrite runs that may have begun before the deletion.
         return (erased > 0 ? redis.rewriteAsCommands() : redis.rewrite())
-                .onSuccess(answer -> scrubbing = answer.contains("rewriting started") ? before : scrubbed);
+                .onSuccess(response -> scrubbing = response.contains("rewriting started") ? before : scrubbed);
     }
 
     private Future<?> check(String info) {

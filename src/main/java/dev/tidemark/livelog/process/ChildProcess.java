@@ -384,9 +384,9 @@ final class ChildProcess {
     /** Signals a Redis to shut down, which writes everything to its files. True if the process has exited in time. */
     private boolean shutsDown(ProcessHandle handle) throws IOException {
         long started = clock.monotonicNs();
-        boolean told = handle.destroy();
+        boolean reported = handle.destroy();
         while (!hasEnded(handle)) {
-            if (!told || elapsedMs(started) > settings.stopTimeoutMs()) {
+            if (!reported || elapsedMs(started) > settings.stopTimeoutMs()) {
                 return false;
             }
             pause();

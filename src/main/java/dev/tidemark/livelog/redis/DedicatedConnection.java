@@ -43,10 +43,10 @@ record DedicatedConnection(Redis client, RedisConnection connection) {
                 ? Future.succeededFuture(connection)
                 : connection
                         .send(Request.cmd(Command.PING))
-                        .transform(answer -> answer.failed()
-                                        && (!RedisErrors.isResponse(answer.cause())
-                                                || RedisErrors.asksForLogIn(answer.cause()))
-                                ? Future.failedFuture(answer.cause())
+                        .transform(response -> response.failed()
+                                        && (!RedisErrors.isResponse(response.cause())
+                                                || RedisErrors.asksForLogIn(response.cause()))
+                                ? Future.failedFuture(response.cause())
                                 : Future.succeededFuture(connection));
     }
 }

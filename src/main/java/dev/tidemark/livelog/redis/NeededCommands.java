@@ -54,18 +54,18 @@ final class NeededCommands {
      */
     private static Future<String> missing(RedisLink link, boolean waits) {
         String key = link.keys().prefix() + ":{trial}:live";
-        List<Future<String>> answers = new ArrayList<>();
+        List<Future<String>> responses = new ArrayList<>();
         for (String trial : Stream.concat(TRIALS.stream(), waits ? Stream.of("wait 0 1") : Stream.empty())
                 .toList()) {
             String[] words = trial.split(" ", -1);
             Request request = Request.cmd(Command.create(words[0]));
             Stream.of(words).skip(1).forEach(word -> request.arg(word.equals("KEY") ? key : word));
-            answers.add(link.send(request)
+            responses.add(link.send(request)
                     .map("")
                     .otherwise(failure -> RedisErrors.isUnavailable(failure) ? words[0] : ""));
         }
-        return Future.all(answers)
-                .map(all -> answers.stream()
+        return Future.all(responses)
+                .map(all -> responses.stream()
                         .map(Future::result)
                         .filter(name -> !name.isEmpty())
                         .distinct()

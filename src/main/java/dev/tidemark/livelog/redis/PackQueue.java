@@ -105,15 +105,15 @@ final class PackQueue {
             // If the link has no room for this one, it must not refuse the others.
             send();
         }
-        Promise<Void> answer = link.context().promise();
-        waiting.add(new Append(key, entries, answer));
+        Promise<Void> response = link.context().promise();
+        waiting.add(new Append(key, entries, response));
         waitingBytes += bytes;
         if (inFlight == 0 || waitingBytes >= WAITING_BYTES_MAX) {
             send();
         } else if (waiting.size() == 1 && inFlight == 1 && bytes < SMALL_BYTES) {
             link.context().runOnContext(later -> send());
         }
-        return answer.future();
+        return response.future();
     }
 
     private List<Append> takeWaiting() {
@@ -169,11 +169,11 @@ final class PackQueue {
     }
 
     /** The error for one append of a command; null if that append is stored. */
-    private static @Nullable LiveLogException refusal(Append append, @Nullable Response answers, int i) {
-        if (answers == null || answers.type() != ResponseType.MULTI || i >= answers.size()) {
-            return new LiveLogException(Kind.UNKNOWN, "Redis answered an append with " + answers);
+    private static @Nullable LiveLogException refusal(Append append, @Nullable Response responses, int i) {
+        if (responses == null || responses.type() != ResponseType.MULTI || i >= responses.size()) {
+            return new LiveLogException(Kind.UNKNOWN, "Redis answered an append with " + responses);
         }
-        String error = answers.get(i).toString();
+        String error = responses.get(i).toString();
         if (error.isEmpty()) {
             return null;
         }

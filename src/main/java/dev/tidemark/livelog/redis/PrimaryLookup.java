@@ -40,10 +40,11 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
      */
     Future<RedisAddress> locate(Vertx vertx, RedisSettings settings) {
         Promise<RedisAddress> first = Promise.promise();
-        List<Future<RedisAddress>> answers = askAll(vertx, settings)
-                .map(answer -> answer.onSuccess(first::tryComplete))
+        List<Future<RedisAddress>> responses = askAll(vertx, settings)
+                .map(response -> response.onSuccess(first::tryComplete))
                 .toList();
-        Future.any(answers).onFailure(none -> first.tryFail(new LiveLogException(Kind.NOT_SENT, failures(answers))));
+        Future.any(responses)
+                .onFailure(none -> first.tryFail(new LiveLogException(Kind.NOT_SENT, failures(responses))));
         return first.future();
     }
 
@@ -52,7 +53,7 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
         Promise<Boolean> most = Promise.promise();
         AtomicInteger votes = new AtomicInteger();
         List<Future<RedisAddress>> counted = askAll(vertx, settings)
-                .map(answer -> answer.andThen((named, failure) -> {
+                .map(response -> response.andThen((named, failure) -> {
                     if (named != null
                             && address.server().equals(named.server())
                             && votes.incrementAndGet() > servers.size() / 2) {
@@ -90,12 +91,12 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
                                 .arg("GET-MASTER-ADDR-BY-NAME")
                                 .arg(primary)))
                 .timeout(settings.connectMs(), TimeUnit.MILLISECONDS)
-                .transform(answered -> {
+                .transform(responded -> {
                     opened.onSuccess(own -> own.client().close());
-                    if (answered.failed()) {
-                        return Future.failedFuture(RedisErrors.ofConnect(answered.cause(), server));
+                    if (responded.failed()) {
+                        return Future.failedFuture(RedisErrors.ofConnect(responded.cause(), server));
                     }
-                    @Nullable Response there = answered.result();
+                    @Nullable Response there = responded.result();
                     return there == null
                             ? Future.failedFuture(server.server() + " doesn't know "
                                     + (isCluster() ? "who has our slot" : "'" + primary + "'"))
@@ -121,10 +122,10 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
                 }));
     }
 
-    private String failures(List<Future<RedisAddress>> answers) {
+    private String failures(List<Future<RedisAddress>> responses) {
         return (isCluster() ? "no node of the cluster" : "no Sentinel") + " tells where the primary is: "
-                + answers.stream()
-                        .map(answer -> String.valueOf(answer.cause().getMessage()))
+                + responses.stream()
+                        .map(response -> String.valueOf(response.cause().getMessage()))
                         .distinct()
                         .collect(Collectors.joining("; "));
     }

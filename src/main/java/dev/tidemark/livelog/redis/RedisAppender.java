@@ -142,11 +142,11 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     }
 
     @Override
-    public Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry witness) {
+    public Future<Displaced> verifyKey(StripeId stripe, ExpectedEntry expected) {
         Request request = Scripts.eval(Scripts.VERIFY_KEY, names.live(stripe))
                 .arg(LiveLogKeys.mark(stripe))
-                .arg(Digits.ofEntryId(witness.entry()))
-                .arg(witness.ordinal());
+                .arg(Digits.ofEntryId(expected.entry()))
+                .arg(expected.ordinal());
         return link.send(request)
                 .map(moved -> moved == null
                         ? Displaced.NONE
@@ -160,9 +160,9 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     public Future<LiveLogCensus> census(StripeId stripe) {
         Request request = Scripts.eval(Scripts.CENSUS, names.live(stripe)).arg(LiveLogKeys.mark(stripe));
         return link.send(request)
-                .map(answer -> answer == null
+                .map(response -> response == null
                         ? new LiveLogCensus(false, 0, 0, 0)
-                        : end(answer.get(1)).census(answer.get(0).toLong(), end(answer.get(2))));
+                        : end(response.get(1)).census(response.get(0).toLong(), end(response.get(2))));
     }
 
     private static EntryEnd end(Response fields) {

@@ -58,15 +58,15 @@ public final class RedisClusterTable implements ClusterTable {
                                 settings.keys().removedNodes())
                         .arg(node)
                         .arg(line == null ? "" : line))
-                .map(answer -> {
+                .map(response -> {
                     Map<Integer, Owner> owners = new TreeMap<>();
-                    RedisLiveLog.pairs(answer.get(1))
+                    RedisLiveLog.pairs(response.get(1))
                             .forEach((shard, row) -> owners.put(Integer.valueOf(shard), owner(row)));
-                    Response time = answer.get(2);
+                    Response time = response.get(2);
                     return new Rows(
-                            RedisLiveLog.pairs(answer.get(0)),
+                            RedisLiveLog.pairs(response.get(0)),
                             owners,
-                            answer.get(3).toString().lines().collect(Collectors.toSet()),
+                            response.get(3).toString().lines().collect(Collectors.toSet()),
                             time.get(0).toLong() * 1_000 + time.get(1).toLong() / 1_000);
                 });
     }
@@ -135,10 +135,11 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     private Future<Response> use(Function<RedisLink, Future<@Nullable Response>> command) {
-        Promise<Response> answer = ((VertxInternal) vertx).getOrCreateContext().promise();
+        Promise<Response> response =
+                ((VertxInternal) vertx).getOrCreateContext().promise();
         context.runOnContext(none ->
-                link().compose(command).<Response>map(Objects::requireNonNull).onComplete(answer));
-        return answer.future();
+                link().compose(command).<Response>map(Objects::requireNonNull).onComplete(response));
+        return response.future();
     }
 
     private Future<RedisLink> link() {

@@ -52,8 +52,8 @@ final class RedisErrors {
 
     /** True if {@code cause} is an error response of Redis, and not a failure of the connection. */
     static boolean isResponse(Throwable cause) {
-        return cause instanceof Response answer
-                && answer.type() == ResponseType.ERROR
+        return cause instanceof Response response
+                && response.type() == ResponseType.ERROR
                 && !isOfClient(code(text(cause)));
     }
 

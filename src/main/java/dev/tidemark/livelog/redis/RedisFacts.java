@@ -70,15 +70,15 @@ public record RedisFacts(
     /** Adds warnings about settings of a Redis Cluster that make its failures longer or larger. */
     private Future<RedisFacts> withCluster(RedisLink link) {
         return link.sendIfAllowed(Request.cmd(Command.CONFIG).arg("GET").arg("cluster-*"))
-                .map(answer -> {
+                .map(response -> {
                     RedisFacts facts = this;
-                    long timeoutMs = number(value(answer, "cluster-node-timeout"));
+                    long timeoutMs = number(value(response, "cluster-node-timeout"));
                     if (timeoutMs > NODE_TIMEOUT_MS_MAX) {
                         facts = facts.with("cluster-node-timeout is " + timeoutMs
                                 + ": when a primary dies, appends get 503 for longer than that; better is "
                                 + NODE_TIMEOUT_MS_MAX + " (ms) or less");
                     }
-                    if ("yes".equals(value(answer, "cluster-require-full-coverage"))) {
+                    if ("yes".equals(value(response, "cluster-require-full-coverage"))) {
                         facts = facts.with(
                                 "cluster-require-full-coverage is yes: if any part of the Redis Cluster is away,"
                                         + " all of it refuses appends; better is no");
@@ -98,10 +98,10 @@ public record RedisFacts(
     }
 
     /** A response as text, or the value in a pair of name and value. Empty if Redis has forbidden the command. */
-    private static String text(@Nullable Response answer) {
-        Response value = answer;
-        if (answer != null && answer.type() == ResponseType.MULTI) {
-            value = answer.size() < 2 ? null : answer.get(1);
+    private static String text(@Nullable Response response) {
+        Response value = response;
+        if (response != null && response.type() == ResponseType.MULTI) {
+            value = response.size() < 2 ? null : response.get(1);
         }
         return value == null ? "" : value.toString();
     }

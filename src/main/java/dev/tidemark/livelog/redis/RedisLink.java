@@ -160,10 +160,10 @@ public final class RedisLink {
             if (message != null && message.type() == ResponseType.PUSH) {
                 pushes.handle(message);
             } else if (!queue.isEmpty()) {
-                Future<Response> answer = message instanceof Throwable error
+                Future<Response> response = message instanceof Throwable error
                         ? Future.failedFuture(error)
                         : Future.succeededFuture(message);
-                onResponse(commandFor(queue.element()), answer);
+                onResponse(commandFor(queue.element()), response);
             }
         });
     }
@@ -261,7 +261,7 @@ public final class RedisLink {
     /** Sends a small command that Redis may forbid. The result is null in that case. */
     public Future<@Nullable Response> sendIfAllowed(Request request) {
         return send(request)
-                .recover(failure -> failure instanceof LiveLogException told && told.kind() == Kind.REFUSED
+                .recover(failure -> failure instanceof LiveLogException reported && reported.kind() == Kind.REFUSED
                         ? Future.succeededFuture()
                         : Future.failedFuture(failure));
     }

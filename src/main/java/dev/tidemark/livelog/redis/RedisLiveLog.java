@@ -523,11 +523,11 @@ public final class RedisLiveLog implements LiveLog {
      */
     private Future<Void> sendAll(List<Request> requests) {
         return use(redis -> {
-            List<Future<?>> answers = new ArrayList<>();
+            List<Future<?>> responses = new ArrayList<>();
             for (Request request : requests) {
-                answers.add(owner.isChosen() ? redis.link.write(request, 0) : redis.link.send(request));
+                responses.add(owner.isChosen() ? redis.link.write(request, 0) : redis.link.send(request));
             }
-            return Future.join(answers).mapEmpty();
+            return Future.join(responses).mapEmpty();
         });
     }
 

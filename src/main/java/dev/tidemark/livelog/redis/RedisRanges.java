@@ -62,9 +62,9 @@ class RedisRanges implements LiveLogReader {
     }
 
     /** Runs a walk; the page comes on the link's event loop. */
-    final Future<LiveLogPage> run(PageCollector walk) {
+    final Future<LiveLogPage> run(PageCollector collector) {
         Promise<LiveLogPage> page = link.context().promise();
-        walk.run().onComplete(page);
+        collector.run().onComplete(page);
         return page.future();
     }
 

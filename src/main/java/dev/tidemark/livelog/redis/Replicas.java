@@ -220,8 +220,8 @@ public final class Replicas {
             // Replicas that were missing from the start aren't about to come back.
             return MISSING_MS;
         }
-        boolean wasAway = clock.monotonicNs() - countedNs >= TimeUnit.MILLISECONDS.toNanos(MISSING_MS);
-        return wasAway ? MISSING_MS - FOLLOW_MS : 0;
+        boolean wasUnreachable = clock.monotonicNs() - countedNs >= TimeUnit.MILLISECONDS.toNanos(MISSING_MS);
+        return wasUnreachable ? MISSING_MS - FOLLOW_MS : 0;
     }
 
     /** True if a replica had everything at the last count. Then the loss of one Redis loses nothing. */

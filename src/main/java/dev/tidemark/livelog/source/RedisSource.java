@@ -80,7 +80,7 @@ final class RedisSource implements SourceLink {
     public Future<SourceKey.Page> entries(String key, Position from, int count) {
         return link(key)
                 .send(range(key, from, count))
-                .map(answer -> SourceResponses.page(answer, count))
+                .map(response -> SourceResponses.page(response, count))
                 .recover(error -> explained(error, key, Use.READ));
     }
 
@@ -117,7 +117,7 @@ final class RedisSource implements SourceLink {
                 questions.stream().map(link::send).toList();
         return link.send(Request.cmd(Command.EXEC))
                 .recover(error -> Future.failedFuture(firstError(begun, queued, error)))
-                .<@Nullable SourceKey>map(answers -> SourceResponses.key(checked(answers), count))
+                .<@Nullable SourceKey>map(responses -> SourceResponses.key(checked(responses), count))
                 .recover(error ->
                         is(error, Kind.KEY_MISSING) ? Future.succeededFuture() : explained(error, key, Use.READ));
     }
@@ -144,8 +144,8 @@ final class RedisSource implements SourceLink {
                 .orElse(whole);
     }
 
-    private static Response checked(@Nullable Response answers) {
-        Response all = SourceResponses.list(answers);
+    private static Response checked(@Nullable Response responses) {
+        Response all = SourceResponses.list(responses);
         for (int i = 0; i < all.size(); i++) {
             if (all.get(i) instanceof Throwable error) {
                 throw RedisLink.asException(error);
@@ -155,7 +155,7 @@ final class RedisSource implements SourceLink {
     }
 
     private static boolean is(Throwable error, Kind kind) {
-        return error instanceof LiveLogException answer && answer.kind() == kind;
+        return error instanceof LiveLogException response && response.kind() == kind;
     }
 
     @Override
@@ -187,14 +187,14 @@ final class RedisSource implements SourceLink {
                         .arg(FOUND_AT_ONCE)
                         .arg("TYPE")
                         .arg("stream"))
-                .map(answer -> {
+                .map(response -> {
                     Response keys =
-                            SourceResponses.list(SourceResponses.list(answer).get(1));
+                            SourceResponses.list(SourceResponses.list(response).get(1));
                     return new ScanPage(
                             IntStream.range(0, keys.size())
                                     .mapToObj(i -> keys.get(i).toString())
                                     .toList(),
-                            String.valueOf(SourceResponses.list(answer).get(0)));
+                            String.valueOf(SourceResponses.list(response).get(0)));
                 })
                 .recover(error -> explained(error, pattern, Use.FIND));
     }

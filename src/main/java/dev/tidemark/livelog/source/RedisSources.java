@@ -48,7 +48,7 @@ public final class RedisSources implements SourceLink.Connector {
         return connect(both, List.of())
                 .compose(read -> prefixes.isEmpty()
                         ? Future.succeededFuture(new RedisSource(read, read, prefixes))
-                        : connect(both, prefixes).map(told -> new RedisSource(read, told, prefixes)))
+                        : connect(both, prefixes).map(reported -> new RedisSource(read, reported, prefixes)))
                 .<SourceLink>compose(source -> both.closed
                         ? Future.failedFuture("the connection to Redis at " + settings.address() + " broke")
                         : Future.succeededFuture(source))

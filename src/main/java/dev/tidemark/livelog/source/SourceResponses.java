@@ -18,11 +18,11 @@ final class SourceResponses {
     private SourceResponses() {}
 
     /** @param asked number of entries that were asked for */
-    static SourceKey.Page page(@Nullable Response answer, int asked) {
-        int size = answer == null ? 0 : answer.size();
+    static SourceKey.Page page(@Nullable Response response, int asked) {
+        int size = response == null ? 0 : response.size();
         List<SourceEntry> entries = new ArrayList<>(size);
         for (int i = 0; i < size; i++) {
-            Response entry = list(answer == null ? null : answer.get(i));
+            Response entry = list(response == null ? null : response.get(i));
             Position id = position(entry.get(0));
             if (id.ms() == Position.PLAIN_MAX || id.seq() == Position.PLAIN_MAX) {
                 return new SourceKey.Page(entries, true, entry.get(0).toString());
@@ -43,34 +43,34 @@ final class SourceResponses {
     /**
      * Parses the responses to one poll.
      *
-     * @param answers the responses to {@code XINFO STREAM} and the range; in a full poll also the older entry and {@code XINFO GROUPS}
+     * @param responses the responses to {@code XINFO STREAM} and the range; in a full poll also the older entry and {@code XINFO GROUPS}
      */
-    static SourceKey key(Response answers, int asked) {
-        Response info = list(answers.get(0));
-        boolean isFull = answers.size() > 2;
-        SourceKey.Page older = page(isFull ? answers.get(2) : null, 1);
+    static SourceKey key(Response responses, int asked) {
+        Response info = list(responses.get(0));
+        boolean isFull = responses.size() > 2;
+        SourceKey.Page older = page(isFull ? responses.get(2) : null, 1);
         return new SourceKey(
                 number(info, "length"),
                 position(info.get("last-generated-id")),
                 info.containsKey("entries-added") ? number(info, "entries-added") : SourceKey.UNKNOWN,
                 info.containsKey("max-deleted-entry-id") ? position(info.get("max-deleted-entry-id")) : null,
-                page(answers.get(1), asked),
+                page(responses.get(1), asked),
                 older.entries().isEmpty() ? null : older.entries().get(0),
-                isFull ? groups(list(answers.get(3))) : List.of());
+                isFull ? groups(list(responses.get(3))) : List.of());
     }
 
-    private static List<SourceKey.Group> groups(Response answer) {
-        List<SourceKey.Group> groups = new ArrayList<>(answer.size());
-        for (int i = 0; i < answer.size(); i++) {
-            Response group = list(answer.get(i));
+    private static List<SourceKey.Group> groups(Response response) {
+        List<SourceKey.Group> groups = new ArrayList<>(response.size());
+        for (int i = 0; i < response.size(); i++) {
+            Response group = list(response.get(i));
             groups.add(new SourceKey.Group(group.get("name").toString(), position(group.get("last-delivered-id"))));
         }
         return groups;
     }
 
     /** Parses the response to {@code XINFO STREAM key FULL COUNT 1}, which has the oldest pending entry of each group. */
-    static SourceGroups allGroups(@Nullable Response answer) {
-        Response info = list(answer);
+    static SourceGroups allGroups(@Nullable Response response) {
+        Response info = list(response);
         Response all = list(info.get("groups"));
         List<SourceGroups.Group> groups = new ArrayList<>(all.size());
         for (int i = 0; i < all.size(); i++) {

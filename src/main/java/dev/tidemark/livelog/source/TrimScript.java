@@ -126,8 +126,8 @@ final class TrimScript {
         return request;
     }
 
-    static SourceTrim.Outcome outcome(@Nullable Response answer) {
-        Response parts = SourceResponses.list(answer);
+    static SourceTrim.Outcome outcome(@Nullable Response response) {
+        Response parts = SourceResponses.list(response);
         Response passed = SourceResponses.list(parts.get(5));
         List<String> passedOver = new ArrayList<>(passed.size());
         for (int i = 0; i < passed.size(); i++) {

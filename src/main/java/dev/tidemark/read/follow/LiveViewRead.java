@@ -37,7 +37,7 @@ public final class LiveViewRead {
         private @Nullable StreamSnapshot snapshot;
 
         /** The position among the provisional events; null while the cursor of the final events applies. */
-        private @Nullable ReaderPosition place;
+        private @Nullable ReaderPosition readerPosition;
 
         /**
          * Wraps a read of the final events.
@@ -53,8 +53,8 @@ public final class LiveViewRead {
 
         @Override
         public Future<MergePage> next(int eventsMax, long bytesMax) {
-            if (snapshot != null && place != null) {
-                return Future.succeededFuture(arrivals(snapshot, place, eventsMax, bytesMax));
+            if (snapshot != null && readerPosition != null) {
+                return Future.succeededFuture(arrivals(snapshot, readerPosition, eventsMax, bytesMax));
             }
             return merge.next(eventsMax, bytesMax)
                     .map(page -> page.end() != MergePage.End.REACHED || merge.isDone() ? page : atFrontier(page));
@@ -72,24 +72,24 @@ public final class LiveViewRead {
                 return new MergePage(page.events(), page.gaps(), MergePage.End.UNREACHABLE, false);
             }
             snapshot = now;
-            place = reached;
+            readerPosition = reached;
             return page.notTheLast();
         }
 
         private MergePage arrivals(StreamSnapshot of, ReaderPosition after, int eventsMax, long bytesMax) {
             ArrivalPage next = ArrivalPage.after(source.generation(), of, after, bound, eventsMax, bytesMax);
             if (next.more()) {
-                place = next.readerPosition();
+                readerPosition = next.readerPosition();
                 return new MergePage(next.events(), List.of(), MergePage.End.MORE, true);
             }
             // Arrival floors would hide the events above the bound from a reader that goes on from the last cursor.
-            place = bound.isBefore(of.tail()) ? null : next.readerPosition();
+            readerPosition = bound.isBefore(of.tail()) ? null : next.readerPosition();
             return new MergePage(next.events(), of.gaps(after.through(), bound), MergePage.End.REACHED, true);
         }
 
         @Override
         public Cursor cursor(Position max) {
-            return place == null ? merge.cursor(max) : place.cursor(source.generation());
+            return readerPosition == null ? merge.cursor(max) : readerPosition.cursor(source.generation());
         }
     }
 

@@ -28,7 +28,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
 
     private final LiveStream stream;
     private final EventLoop loop;
-    private final ReadLimits pace;
+    private final ReadLimits limits;
     private final FanOut<StreamSubscription> rounds;
     private @Nullable Runnable unfollow;
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
@@ -41,13 +41,13 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     private record Batch(StreamSnapshot snapshot, Position after, List<Slice> events) {}
 
     /** Arrivals after a reader's position in a snapshot. */
-    private record ArrivedBatch(StreamSnapshot snapshot, ReaderPosition place, ArrivalPage arrived) {}
+    private record ArrivedBatch(StreamSnapshot snapshot, ReaderPosition readerPosition, ArrivalPage arrived) {}
 
-    StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadLimits pace) {
+    StreamFeed(LiveStream stream, EventLoop loop, Clock clock, ReadLimits limits) {
         this.stream = stream;
         this.loop = loop;
-        this.pace = pace;
-        rounds = new FanOut<>(this, loop, clock, pace.fanOutPerTurn());
+        this.limits = limits;
+        rounds = new FanOut<>(this, loop, clock, limits.fanOutPerTurn());
     }
 
     EventLoop loop() {
@@ -110,7 +110,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
                 return known.events;
             }
         }
-        List<Slice> events = Slice.through(from.after(after, pace.batchEvents(), pace.batchBytes()), from.end());
+        List<Slice> events = Slice.through(from.after(after, limits.batchEvents(), limits.batchBytes()), from.end());
         if (rounds.isUnderWay()) {
             if (batches.size() == BATCHES_MAX) {
                 batches.removeLast();
@@ -121,14 +121,19 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     }
 
     /** Like {@link #eventsAfter}, in the order of arrival. */
-    ArrivalPage arrivedAfter(StreamSnapshot from, ReaderPosition place) {
+    ArrivalPage arrivedAfter(StreamSnapshot from, ReaderPosition readerPosition) {
         ArrivedBatch last = arrivedBatch;
-        if (last != null && last.snapshot == from && last.place.equals(place)) {
+        if (last != null && last.snapshot == from && last.readerPosition.equals(readerPosition)) {
             return last.arrived;
         }
         ArrivalPage arrived = ArrivalPage.after(
-                stream.id().generation(), from, place, Position.MAX, pace.batchEvents(), pace.batchBytes());
-        arrivedBatch = new ArrivedBatch(from, place, arrived);
+                stream.id().generation(),
+                from,
+                readerPosition,
+                Position.MAX,
+                limits.batchEvents(),
+                limits.batchBytes());
+        arrivedBatch = new ArrivedBatch(from, readerPosition, arrived);
         return arrived;
     }
 

@@ -18,7 +18,7 @@ public final class StreamFeeds {
     private final AtomicLong subscriptions = new AtomicLong();
     private final AtomicLong behind = new AtomicLong();
     private final Clock clock;
-    private final ReadLimits pace;
+    private final ReadLimits limits;
 
     private record Key(EventLoop loop, StreamId stream) {
         /**
@@ -36,14 +36,14 @@ public final class StreamFeeds {
         }
     }
 
-    public StreamFeeds(Clock clock, ReadLimits pace) {
+    public StreamFeeds(Clock clock, ReadLimits limits) {
         this.clock = clock;
-        this.pace = pace;
+        this.limits = limits;
     }
 
     StreamFeed join(LiveStream stream, EventLoop loop, StreamSubscription member) {
         StreamFeed feed =
-                feeds.computeIfAbsent(new Key(loop, stream.id()), key -> new StreamFeed(stream, loop, clock, pace));
+                feeds.computeIfAbsent(new Key(loop, stream.id()), key -> new StreamFeed(stream, loop, clock, limits));
         feed.join(member);
         subscriptions.incrementAndGet();
         return feed;

@@ -59,7 +59,7 @@ public final class StreamSubscription implements Subscription {
     private final SubscribeRequest request;
     private final Subscriber subscriber;
     private final SeamRead seams;
-    private final ReadLimits pace;
+    private final ReadLimits limits;
     private final StreamFeeds feeds;
     private final StreamFeed feed;
     private final Delivery delivery;
@@ -86,14 +86,14 @@ public final class StreamSubscription implements Subscription {
             SubscribeRequest request,
             Subscriber subscriber,
             SeamRead seams,
-            ReadLimits pace,
+            ReadLimits limits,
             StreamFeeds feeds,
             EventLoop loop) {
         this.source = source;
         this.request = request;
         this.subscriber = subscriber;
         this.seams = seams;
-        this.pace = pace;
+        this.limits = limits;
         this.feeds = feeds;
         merge = new MergeRead(source, ReaderPosition.at(Position.ZERO), true, Position.MAX);
         delivery = new Delivery(source, request, subscriber, this);
@@ -147,7 +147,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         reading = true;
-        SubscriptionStart.find(source, request, pace).onComplete(found -> guarded(() -> resolved(found)));
+        SubscriptionStart.find(source, request, limits).onComplete(found -> guarded(() -> resolved(found)));
     }
 
     private void resolved(AsyncResult<SubscriptionStart> found) {
@@ -160,7 +160,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         SubscriptionStart start = found.result();
-        merge = new MergeRead(source, start.place(), start.fromEarliest(), Position.MAX);
+        merge = new MergeRead(source, start.readerPosition(), start.fromEarliest(), Position.MAX);
         delivery.movedTo(merge.cursor());
         enter(State.CATCHING_UP);
         subscriber.hello(source.stream().id(), cursor(), seam());
@@ -179,9 +179,9 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         ClientMemory memory = source.memory();
-        long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(pace.batchBytes());
-        Subscriber.ReadPermit turn = bytes == 0 ? Subscriber.ReadPermit.FREE : subscriber.requestRead();
-        if (turn == null) {
+        long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(limits.batchBytes());
+        Subscriber.ReadPermit permit = bytes == 0 ? Subscriber.ReadPermit.FREE : subscriber.requestRead();
+        if (permit == null) {
             return;
         }
         reading = true;
@@ -189,8 +189,8 @@ public final class StreamSubscription implements Subscription {
                         new ClientMemory.Demand(MemoryUse.READS, bytes, 0, true),
                         room -> isClosed()
                                 ? Future.<MergePage>failedFuture("the subscriber has gone")
-                                : merge.next(pace.batchEvents(), pace.batchBytes()))
-                .onComplete(next -> guarded(() -> read(next, turn.end())));
+                                : merge.next(limits.batchEvents(), limits.batchBytes()))
+                .onComplete(next -> guarded(() -> read(next, permit.end())));
     }
 
     private void read(AsyncResult<MergePage> next, boolean isInTime) {
@@ -251,7 +251,7 @@ public final class StreamSubscription implements Subscription {
     private void waitAWhile() {
         waiting = true;
         waitingForLiveLog = !liveLogReachable();
-        feed.loop().schedule(pace.retryMs(), this::goOn);
+        feed.loop().schedule(limits.retryMs(), this::goOn);
     }
 
     private void goOn() {
@@ -298,7 +298,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         boolean writable = subscriber.writable();
-        boolean tooFar = !writable && snapshot.countAfter(merge.cursor()) > pace.lagEventsMax();
+        boolean tooFar = !writable && snapshot.countAfter(merge.cursor()) > limits.lagEventsMax();
         if (!snapshot.covers(merge.cursor()) || skipping || tooFar) {
             fallBehind(snapshot, writable);
         } else if (writable) {
@@ -335,7 +335,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         arrivals.now = now;
-        boolean tooFar = !writable && arrivals.lag(snapshot) > pace.lagEventsMax();
+        boolean tooFar = !writable && arrivals.lag(snapshot) > limits.lagEventsMax();
         if (!covered || skipping || tooFar) {
             fallBehind(snapshot, writable);
         } else if (writable) {

@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The starting point of a subscription.
  *
- * @param place the reader's position; the subscription continues after it
+ * @param readerPosition the reader's position; the subscription continues after it
  * @param fromEarliest true to begin at the earliest event; the position is then zero
  * @param first the events to deliver before all others
  * @param gap the gap to report before these events; null if there is none
  */
 public record SubscriptionStart(
-        ReaderPosition place,
+        ReaderPosition readerPosition,
         boolean fromEarliest,
         List<Slice> first,
         @Nullable Gap gap) {
     public static final String EARLIEST = "earliest";
     public static final String LATEST = "latest";
 
-    private static SubscriptionStart at(ReaderPosition place, List<Slice> first) {
-        return new SubscriptionStart(place, false, first, null);
+    private static SubscriptionStart at(ReaderPosition readerPosition, List<Slice> first) {
+        return new SubscriptionStart(readerPosition, false, first, null);
     }
 
     private static SubscriptionStart earliest(@Nullable Gap gap) {
@@ -49,15 +49,15 @@ public record SubscriptionStart(
      * earliest event or at a cursor. The tail is unknown then, so {@code latest} and {@code tail} fail with
      * unavailable.
      */
-    public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadLimits pace) {
+    public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadLimits limits) {
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
             if (opened && !snapshot.isOpen()) {
-                return find(source, request, pace);
+                return find(source, request, limits);
             }
             String after = request.after();
             if (request.tail() >= 0) {
-                return opened ? tail(source, snapshot, request, pace) : Future.failedFuture(source.unreachable());
+                return opened ? tail(source, snapshot, request, limits) : Future.failedFuture(source.unreachable());
             }
             if (after == null || after.equals(LATEST)) {
                 return opened
@@ -80,13 +80,13 @@ public record SubscriptionStart(
      * position to continue from, so nothing is missing or repeated.
      */
     private static Future<SubscriptionStart> tail(
-            StreamSource source, StreamSnapshot snapshot, SubscribeRequest request, ReadLimits pace) {
+            StreamSource source, StreamSnapshot snapshot, SubscribeRequest request, ReadLimits limits) {
         int n = request.tail();
         List<Slice> provisional = request.view() == View.LIVE ? snapshot.provisional() : List.of();
         if (n > provisional.size() || provisional.isEmpty()) {
             Position end = snapshot.end().next();
             ReverseRead read = new ReverseRead(source, end, Position.ZERO, true);
-            return newest(source, read, end, n - provisional.size(), pace);
+            return newest(source, read, end, n - provisional.size(), limits);
         }
         List<Slice> newest = provisional.subList(provisional.size() - n, provisional.size());
         ReaderPosition end = ReaderPosition.after(snapshot);
@@ -100,24 +100,26 @@ public record SubscriptionStart(
      * @param oldest the oldest event found so far, or a position above all events
      */
     private static Future<SubscriptionStart> newest(
-            StreamSource source, ReverseRead read, Position oldest, int wanted, ReadLimits pace) {
-        return read.next(Math.min(wanted, pace.pageEvents()), pace.pageBytes()).compose(page -> {
-            if (!page.complete()) {
-                return Future.failedFuture(source.unreachable());
-            }
-            Position reached =
-                    page.events().isEmpty() ? oldest : page.events().get(0).first();
-            int missing = wanted - page.count();
-            if (missing > 0 && page.end() == MergePage.End.MORE) {
-                return newest(source, read, reached, missing, pace);
-            }
-            boolean whole = page.gaps().isEmpty()
-                    && source.gaps(Position.ZERO, Position.MAX).isEmpty();
-            return Future.succeededFuture(
-                    missing == 0 || whole
-                            ? at(ReaderPosition.at(source.generation().lastBelow(reached)), List.of())
-                            : earliest(null));
-        });
+            StreamSource source, ReverseRead read, Position oldest, int wanted, ReadLimits limits) {
+        return read.next(Math.min(wanted, limits.pageEvents()), limits.pageBytes())
+                .compose(page -> {
+                    if (!page.complete()) {
+                        return Future.failedFuture(source.unreachable());
+                    }
+                    Position reached = page.events().isEmpty()
+                            ? oldest
+                            : page.events().get(0).first();
+                    int missing = wanted - page.count();
+                    if (missing > 0 && page.end() == MergePage.End.MORE) {
+                        return newest(source, read, reached, missing, limits);
+                    }
+                    boolean whole = page.gaps().isEmpty()
+                            && source.gaps(Position.ZERO, Position.MAX).isEmpty();
+                    return Future.succeededFuture(
+                            missing == 0 || whole
+                                    ? at(ReaderPosition.at(source.generation().lastBelow(reached)), List.of())
+                                    : earliest(null));
+                });
     }
 
     private static Future<SubscriptionStart> atPosition(

@@ -70,9 +70,9 @@ public final class MergedTail {
                 .onComplete(done -> timeout.tryComplete());
     }
 
-    private <T> Future<T> inTime(Future<T> answer, Supplier<T> otherwise) {
+    private <T> Future<T> inTime(Future<T> response, Supplier<T> otherwise) {
         Promise<T> first = Promise.promise();
-        answer.onSuccess(first::tryComplete).onFailure(first::tryFail);
+        response.onSuccess(first::tryComplete).onFailure(first::tryFail);
         timeout.future().onSuccess(late -> {
             if (!first.future().isComplete()) {
                 complete = false;
@@ -216,7 +216,8 @@ public final class MergedTail {
                 provisional.add(new Slice(slice.chunk(), i, i + 1));
             }
         }
-        TailRead.InMemory cut = new TailRead.InMemory(Slice.through(found, end), provisional, choice.end, choice.floor);
-        return TailRead.toTail(source, source.snapshot(), cut, n, bytesMax, complete);
+        TailRead.InMemory inMemory =
+                new TailRead.InMemory(Slice.through(found, end), provisional, choice.end, choice.floor);
+        return TailRead.toTail(source, source.snapshot(), inMemory, n, bytesMax, complete);
     }
 }

@@ -70,7 +70,7 @@ public final class RangeRead implements Reads.Scan {
         ReadRange range;
         try {
             range = ReadRange.of(request, source.stream().id().generation());
-            checkFloors(source, range.place());
+            checkFloors(source, range.readerPosition());
         } catch (Problem wrong) {
             return Future.failedFuture(wrong);
         }
@@ -83,11 +83,13 @@ public final class RangeRead implements Reads.Scan {
      *
      * @throws Problem bad request, with a substitute cursor that has only the first floor of each stripe
      */
-    public static void checkFloors(StreamSource source, ReaderPosition place) {
+    public static void checkFloors(StreamSource source, ReaderPosition readerPosition) {
         int stripes = source.stream().stripes();
-        if (stripes > 1 && place.floors().size() == 2 * stripes) {
+        if (stripes > 1 && readerPosition.floors().size() == 2 * stripes) {
             Cursor instead = new Cursor(
-                    source.generation(), place.through(), place.floors().subList(0, stripes));
+                    source.generation(),
+                    readerPosition.through(),
+                    readerPosition.floors().subList(0, stripes));
             throw Problem.badParameter(
                             "after",
                             "the cursor is from the time when stream '"
@@ -212,7 +214,7 @@ public final class RangeRead implements Reads.Scan {
                     through,
                     new ReverseRead(source, before, range.after(), earliest));
         } else {
-            MergeRead merge = new MergeRead(source, range.place(), earliest, through);
+            MergeRead merge = new MergeRead(source, range.readerPosition(), earliest, through);
             read = withProvisional ? new LiveViewRead.Rising(source, merge, range.through()) : merge;
             if (range.start() == ReadRange.Start.TIME && !range.after().isBefore(end)) {
                 // The start time is after the stream's end. Keep the cursor at the end, so that it stays a valid

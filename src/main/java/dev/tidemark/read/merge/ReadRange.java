@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The range that a request asks for, as positions.
  *
- * @param place the reader's position; the range begins after it
+ * @param readerPosition the reader's position; the range begins after it
  * @param through inclusive; {@link Position#MAX} for the tail
  * @param start the kind of start
  */
-public record ReadRange(ReaderPosition place, Position through, Start start) {
+public record ReadRange(ReaderPosition readerPosition, Position through, Start start) {
     /** The kinds of start of a range. */
     enum Start {
         /** The earliest event of the stream. */
@@ -65,7 +65,7 @@ public record ReadRange(ReaderPosition place, Position through, Start start) {
     /** See {@link ReadRequest#bounds}. */
     public static ReadRequest.Bounds bounds(ReadRequest request, Generation generation) {
         ReadRange range = of(request, generation);
-        Cursor after = new Cursor(generation, range.after(), range.place.floors());
+        Cursor after = new Cursor(generation, range.after(), range.readerPosition.floors());
         return new ReadRequest.Bounds(after, range.through, range.start == Start.EARLIEST, range.start == Start.CURSOR);
     }
 
@@ -107,7 +107,7 @@ public record ReadRange(ReaderPosition place, Position through, Start start) {
 
     /** The start of the range, exclusive. */
     Position after() {
-        return place.through();
+        return readerPosition.through();
     }
 
     boolean isEmpty() {

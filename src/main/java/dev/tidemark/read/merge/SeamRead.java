@@ -47,7 +47,7 @@ public final class SeamRead {
                         source,
                         status,
                         new FoldStatus.LiveLog(seen.first(), seen.length(), seen.bytes(), snapshot.lastOrdinal())))
-                .recover(away -> Future.succeededFuture(of(source)));
+                .recover(unreachable -> Future.succeededFuture(of(source)));
     }
 
     /** Computes the seam from the values in memory, without I/O. Any thread. */

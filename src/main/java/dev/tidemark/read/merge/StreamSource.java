@@ -85,8 +85,8 @@ public class StreamSource {
      *
      * @param timer measures the time from now to the first events; null to leave that time unmeasured
      */
-    public void countIn(ReadMetrics readFigures, @Nullable Clock timer) {
-        metrics = readFigures;
+    public void countIn(ReadMetrics readMetrics, @Nullable Clock timer) {
+        metrics = readMetrics;
         if (timer != null) {
             clock = timer;
             requestedNs = timer.monotonicNs();
@@ -202,14 +202,14 @@ public class StreamSource {
     }
 
     /** Counts events that the reader gets from {@code place} in the metrics. */
-    void countRead(Origin place, int events) {
+    void countRead(Origin origin, int events) {
         ReadMetrics counted = metrics;
         if (counted == null || events == 0) {
             return;
         }
-        counted.countRead(place, events);
+        counted.countRead(origin, events);
         if (requestedNs != 0) {
-            counted.first(place, clock.monotonicNs() - requestedNs);
+            counted.first(origin, clock.monotonicNs() - requestedNs);
             requestedNs = 0;
         }
     }

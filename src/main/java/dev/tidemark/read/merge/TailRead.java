@@ -80,29 +80,29 @@ public final class TailRead {
      * @param complete false if the cut may already lack events
      */
     static Future<TailAnswer> toTail(
-            StreamSource source, StreamSnapshot snapshot, InMemory cut, int n, long bytesMax, boolean complete) {
-        List<Slice> events = cut.settled;
-        if (!cut.provisional.isEmpty()) {
-            long copiedBytes = Slice.jsonBytes(cut.provisional);
+            StreamSource source, StreamSnapshot snapshot, InMemory inMemory, int n, long bytesMax, boolean complete) {
+        List<Slice> events = inMemory.settled;
+        if (!inMemory.provisional.isEmpty()) {
+            long copiedBytes = Slice.jsonBytes(inMemory.provisional);
             source.reserve(copiedBytes > TailAnswer.SMALL_BYTES_MAX ? copiedBytes : 0);
-            events = new ArrayList<>(cut.settled);
-            events.addAll(cut.end.marked(source.generation(), cut.provisional));
+            events = new ArrayList<>(inMemory.settled);
+            events.addAll(inMemory.end.marked(source.generation(), inMemory.provisional));
         }
-        Cursor cursor = cut.end.cursor(source.generation());
+        Cursor cursor = inMemory.end.cursor(source.generation());
         int held = Slice.count(events);
         source.countRead(Origin.MEMORY, held);
         int missing = n - held;
         // If memory's floor is above the frontier, the events between them are neither among the final nor the
         // provisional ones.
         boolean joins = missing == 0
-                || !cut.floor.isAfter(cut.end.through())
-                || cut.end.floors().isEmpty();
+                || !inMemory.floor.isAfter(inMemory.end.through())
+                || inMemory.end.floors().isEmpty();
         boolean whole = complete && joins;
-        if (missing == 0 || holdsAll(source, cut)) {
+        if (missing == 0 || holdsAll(source, inMemory)) {
             return Future.succeededFuture(
                     fitted(source, events, whole && hasNoGap(source, snapshot, events, n), cursor, bytesMax));
         }
-        Position before = Position.min(cut.floor, cut.end.through()).next();
+        Position before = Position.min(inMemory.floor, inMemory.end.through()).next();
         return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
                 .map(deep -> fitted(
                         source,
@@ -131,10 +131,10 @@ public final class TailRead {
     }
 
     /** True if the stream has no older events than those in the cut. */
-    private static boolean holdsAll(StreamSource source, InMemory cut) {
-        return !cut.floor.isAfter(source.horizon())
-                || (!cut.settled.isEmpty()
-                        && cut.settled.get(0).first().equals(source.earliestArchived())
+    private static boolean holdsAll(StreamSource source, InMemory inMemory) {
+        return !inMemory.floor.isAfter(source.horizon())
+                || (!inMemory.settled.isEmpty()
+                        && inMemory.settled.get(0).first().equals(source.earliestArchived())
                         && !source.mayLackSome());
     }
 

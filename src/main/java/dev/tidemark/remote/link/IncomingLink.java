@@ -49,12 +49,12 @@ public final class IncomingLink {
             LinkSocket socket,
             Operations operations,
             Function<Frames.Call, Future<?>> shards,
-            LinkMetrics figures,
+            LinkMetrics metrics,
             ClientMemory memory) {
         this.memory = memory;
         unsent = memory.lease(MemoryUse.LINKS);
         this.context = context;
-        this.socket = new FrameSocket(socket, figures);
+        this.socket = new FrameSocket(socket, metrics);
         this.operations = operations;
         this.shards = shards;
     }

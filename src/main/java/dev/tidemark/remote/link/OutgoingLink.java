@@ -61,7 +61,7 @@ public final class OutgoingLink {
     private boolean pinged;
     private boolean watching;
 
-    private record Call(WireOut frame, Promise<byte[]> answer) {}
+    private record Call(WireOut frame, Promise<byte[]> response) {}
 
     /** @param context in no deployment, because the link outlives the shard that needs it first */
     public OutgoingLink(Context context, String url, ShardLocations locations, LinkMetrics metrics, Clock clock) {
@@ -98,7 +98,7 @@ public final class OutgoingLink {
         Call call = new Call(frame, caller.promise());
         if (!caller.nettyEventLoop().inEventLoop()) {
             context.runOnContext(here -> send(List.of(call)));
-            return call.answer.future();
+            return call.response.future();
         }
         List<Call> turn = batches.computeIfAbsent(caller.nettyEventLoop(), loop -> new ArrayList<>());
         turn.add(call);
@@ -109,7 +109,7 @@ public final class OutgoingLink {
                 ((ContextInternal) context).emit(calls, this::send);
             });
         }
-        return call.answer.future();
+        return call.response.future();
     }
 
     /** Breaks the link. */
@@ -130,12 +130,12 @@ public final class OutgoingLink {
     private void add(Call call) {
         Throwable failure = broken;
         if (failure != null) {
-            call.answer.fail(failure);
+            call.response.fail(failure);
             return;
         }
         if (open.size() >= CALLS_MAX || (socket == null ? earlyBytes : socket.waitingBytes()) > WAITING_BYTES_MAX) {
-            call.answer.fail(Problem.overloaded("too many calls wait for the node " + url + "; allowed are " + CALLS_MAX
-                    + ", and " + WAITING_BYTES_MAX + " bytes that it hasn't taken"));
+            call.response.fail(Problem.overloaded("too many calls wait for the node " + url + "; allowed are "
+                    + CALLS_MAX + ", and " + WAITING_BYTES_MAX + " bytes that it hasn't taken"));
             return;
         }
         if (open.isEmpty()) {
@@ -143,7 +143,7 @@ public final class OutgoingLink {
         }
         do {
             lastId = lastId == Integer.MAX_VALUE ? 1 : lastId + 1;
-        } while (open.putIfAbsent(lastId, call.answer) != null);
+        } while (open.putIfAbsent(lastId, call.response) != null);
         Frames.identify(call.frame, lastId);
         metrics.calls.increment();
         if (socket == null) {
@@ -178,9 +178,9 @@ public final class OutgoingLink {
 
     private void onResponse(byte[] frame) {
         resetSilence();
-        Promise<byte[]> answer = open.remove(Frames.id(frame));
-        if (answer != null) {
-            answer.complete(frame);
+        Promise<byte[]> response = open.remove(Frames.id(frame));
+        if (response != null) {
+            response.complete(frame);
         }
     }
 
@@ -223,8 +223,8 @@ public final class OutgoingLink {
         List<Promise<byte[]>> unanswered = List.copyOf(open.values());
         open.clear();
         early.clear();
-        Throwable told = socket == null ? failure : new Unanswered(failure);
-        unanswered.forEach(answer -> answer.fail(told));
+        Throwable reported = socket == null ? failure : new Unanswered(failure);
+        unanswered.forEach(response -> response.fail(reported));
     }
 
     private static final class LinkBroken extends RuntimeException {

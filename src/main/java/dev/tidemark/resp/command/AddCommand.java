@@ -33,41 +33,40 @@ public final class AddCommand {
     /** Most tries of {@code ms-*}, between which other clients may take the next id. */
     private static final int TRIES_MAX = 20;
 
-    private final Reply answer;
+    private final Reply reply;
     private final CommandPorts ports;
     private final WritePorts writing;
     private final StreamName name;
     private final List<Addition> additions;
     private final Promise<Void> done = Promise.promise();
 
-    private AddCommand(
-            Reply answer, CommandPorts ports, WritePorts writing, StreamName name, List<Addition> additions) {
-        this.answer = answer;
+    private AddCommand(Reply reply, CommandPorts ports, WritePorts writing, StreamName name, List<Addition> additions) {
+        this.reply = reply;
         this.ports = ports;
         this.writing = writing;
         this.name = name;
         this.additions = additions;
     }
 
-    static Future<Void> run(Reply answer, CommandPorts ports, WritePorts writing) {
-        Transaction transaction = answer.transaction();
+    static Future<Void> run(Reply reply, CommandPorts ports, WritePorts writing) {
+        Transaction transaction = reply.transaction();
         if (transaction == null) {
-            return answer.with(
-                    store(answer, answer.requests, ports, writing), all -> all.forEach(one -> one.accept(answer.out)));
+            return reply.with(
+                    store(reply, reply.requests, ports, writing), all -> all.forEach(one -> one.accept(reply.out)));
         }
-        return answer.with(
-                storeAllOf(transaction, answer, ports, writing),
-                ended -> answer.requests.forEach(
-                        each -> Objects.requireNonNull(transaction.added).next().accept(answer.out)));
+        return reply.with(
+                storeAllOf(transaction, reply, ports, writing),
+                ended -> reply.requests.forEach(
+                        each -> Objects.requireNonNull(transaction.added).next().accept(reply.out)));
     }
 
     /** Stores the entries of a transaction, unless that was tried already. */
     public static Future<Void> storeAllOf(
-            Transaction transaction, Reply answer, CommandPorts ports, WritePorts writing) {
+            Transaction transaction, Reply reply, CommandPorts ports, WritePorts writing) {
         if (transaction.added != null || transaction.additions.isEmpty()) {
             return Future.succeededFuture();
         }
-        return answer.with(store(answer, transaction.additions, ports, writing), all -> {
+        return reply.with(store(reply, transaction.additions, ports, writing), all -> {
             transaction.added = List.<Consumer<ReplyWriter>>copyOf(all).iterator();
             transaction.lacksEntries = !all.stream().allMatch(Addition::isStored);
         });
@@ -104,18 +103,18 @@ public final class AddCommand {
 
     /** Stores the entries of these requests. Completes when each request has its outcome. */
     private static Future<List<Addition>> store(
-            Reply answer, List<Request> requests, CommandPorts ports, WritePorts writing) {
+            Reply reply, List<Request> requests, CommandPorts ports, WritePorts writing) {
         List<Addition> additions = new ArrayList<>(requests.size());
         requests.forEach(request -> additions.add(new Addition(request, writing.limits())));
         StreamName name;
         try {
             name = Client.name(requests.get(0).word(1));
-            answer.client.must(Right.WRITE, name);
+            reply.client.must(Right.WRITE, name);
         } catch (Problem refused) {
             additions.forEach(addition -> addition.failed(ErrorReply.of(refused)));
             return Future.succeededFuture(additions);
         }
-        AddCommand add = new AddCommand(answer, ports, writing, name, additions);
+        AddCommand add = new AddCommand(reply, ports, writing, name, additions);
         add.storeFrom(0);
         return add.done.future().map(additions);
     }
@@ -142,14 +141,14 @@ public final class AddCommand {
         int behind = next;
         Future<Void> stored =
                 Future.succeededFuture(batch).compose(this::applyNoMkStream).compose(rest -> append(rest, TRIES_MAX));
-        answer.on(stored.transform(ended -> Future.succeededFuture(ended)), done, ended -> {
+        reply.on(stored.transform(ended -> Future.succeededFuture(ended)), done, ended -> {
             if (ended.failed()) {
                 fail(batch, ended.cause());
             }
             if (behind == additions.size()) {
                 done.complete();
             } else {
-                answer.later(done, () -> storeFrom(behind));
+                reply.later(done, () -> storeFrom(behind));
             }
         });
     }
@@ -176,7 +175,7 @@ public final class AddCommand {
         boolean creates = batch.get(0).creates();
         return writing.writes()
                 .store(new ReadyEvents(
-                        name, AppendRequest.WHOLE, events, answer.client.connection(), creates, first.key()))
+                        name, AppendRequest.WHOLE, events, reply.client.connection(), creates, first.key()))
                 .compose(
                         ids -> {
                             ports.refusals().appendSucceeded();
@@ -195,7 +194,7 @@ public final class AddCommand {
 
     private void checkImport() {
         try {
-            answer.client.must(Right.ADMIN, name);
+            reply.client.must(Right.ADMIN, name);
         } catch (Problem refused) {
             throw refused.saying("an id of your own is an import, which needs the right 'admin'; send * as the id");
         }

@@ -9,52 +9,52 @@ import dev.tidemark.resp.protocol.Request;
 final class ClientCommands {
     private ClientCommands() {}
 
-    static void ping(Reply answer) {
-        if (answer.request.count() > 2) {
+    static void ping(Reply reply) {
+        if (reply.request.count() > 2) {
             throw Command.wrongNumber("ping");
         }
-        if (answer.request.count() == 1) {
-            answer.out.word("PONG");
+        if (reply.request.count() == 1) {
+            reply.out.word("PONG");
         } else {
-            answer.out.bytes(answer.request.word(1));
+            reply.out.bytes(reply.request.word(1));
         }
     }
 
-    static void echo(Reply answer) {
-        answer.out.bytes(answer.request.word(1));
+    static void echo(Reply reply) {
+        reply.out.bytes(reply.request.word(1));
     }
 
-    static void quit(Reply answer) {
-        answer.isLast = true;
-        answer.out.word("OK");
+    static void quit(Reply reply) {
+        reply.isLast = true;
+        reply.out.word("OK");
     }
 
-    static void reset(Reply answer) {
-        answer.client.reset();
-        answer.out.word("RESET");
+    static void reset(Reply reply) {
+        reply.client.reset();
+        reply.out.word("RESET");
     }
 
-    static void select(Reply answer) {
-        if (answer.request.number(1) != 0) {
+    static void select(Reply reply) {
+        if (reply.request.number(1) != 0) {
             throw ErrorReply.error("DB index is out of range: Tidemark has only database 0");
         }
-        answer.out.word("OK");
+        reply.out.word("OK");
     }
 
     /** {@code AUTH [user] token}. The user's name is ignored, because a token is enough. */
-    static void authenticate(Reply answer) {
-        Request request = answer.request;
+    static void authenticate(Reply reply) {
+        Request request = reply.request;
         if (request.count() > 3) {
             throw ErrorReply.syntax();
         }
-        answer.client.authenticate(request.text(request.count() - 1));
-        answer.out.word("OK");
+        reply.client.authenticate(request.text(request.count() - 1));
+        reply.out.word("OK");
     }
 
     /** {@code HELLO [version [AUTH user token] [SETNAME name]]}. */
-    static void hello(Reply answer) {
-        Request request = answer.request;
-        Client client = answer.client;
+    static void hello(Reply reply) {
+        Request request = reply.request;
+        Client client = reply.client;
         long version = client.protocol;
         if (request.count() > 1) {
             version = request.number(1, ErrorReply.error("Protocol version is not an integer or out of range"));
@@ -80,38 +80,38 @@ final class ClientCommands {
                     + " protocol version at the same time");
         }
         client.protocol = (int) version;
-        answer.out.protocol(client.protocol);
-        greet(answer);
+        reply.out.protocol(client.protocol);
+        greet(reply);
     }
 
-    private static void greet(Reply answer) {
-        answer.out.map(7);
-        answer.out.text("server").text("redis");
-        answer.out.text("version").text(KeyCommands.REDIS_VERSION);
-        answer.out.text("proto").number(answer.client.protocol);
-        answer.out.text("id").number(answer.client.number);
-        answer.out.text("mode").text("standalone");
-        answer.out.text("role").text("master");
-        answer.out.text("modules").array(0);
+    private static void greet(Reply reply) {
+        reply.out.map(7);
+        reply.out.text("server").text("redis");
+        reply.out.text("version").text(KeyCommands.REDIS_VERSION);
+        reply.out.text("proto").number(reply.client.protocol);
+        reply.out.text("id").number(reply.client.number);
+        reply.out.text("mode").text("standalone");
+        reply.out.text("role").text("master");
+        reply.out.text("modules").array(0);
     }
 
     // ---- CLIENT
 
-    static void id(Reply answer) {
-        answer.out.number(answer.client.number);
+    static void id(Reply reply) {
+        reply.out.number(reply.client.number);
     }
 
-    static void getName(Reply answer) {
-        if (answer.client.name.isEmpty()) {
-            answer.out.none();
+    static void getName(Reply reply) {
+        if (reply.client.name.isEmpty()) {
+            reply.out.none();
         } else {
-            answer.out.text(answer.client.name);
+            reply.out.text(reply.client.name);
         }
     }
 
-    static void setName(Reply answer) {
-        name(answer.client, answer.request.text(2));
-        answer.out.word("OK");
+    static void setName(Reply reply) {
+        name(reply.client, reply.request.text(2));
+        reply.out.word("OK");
     }
 
     private static void name(Client client, String name) {
@@ -122,11 +122,11 @@ final class ClientCommands {
     }
 
     /** {@code CLIENT SETINFO attribute value}: name and version of the client's library. */
-    static void setInfo(Reply answer) {
-        String attribute = answer.request.name(2);
+    static void setInfo(Reply reply) {
+        String attribute = reply.request.name(2);
         if (!attribute.equals("lib-name") && !attribute.equals("lib-ver")) {
-            throw ErrorReply.error("Unrecognized option '" + answer.request.text(2) + "'");
+            throw ErrorReply.error("Unrecognized option '" + reply.request.text(2) + "'");
         }
-        answer.out.word("OK");
+        reply.out.word("OK");
     }
 }

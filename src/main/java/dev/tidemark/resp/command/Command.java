@@ -40,8 +40,8 @@ public record Command(
 
     /** Wraps a command that replies at once. */
     static Function<Reply, Future<Void>> now(Consumer<Reply> run) {
-        return answer -> {
-            run.accept(answer);
+        return reply -> {
+            run.accept(reply);
             return Future.succeededFuture();
         };
     }

@@ -30,7 +30,7 @@ public record CommandPorts(
         Keyspace keyspace,
         @Nullable WritePorts writing,
         CommandOptions options,
-        PortWarnings notices,
+        PortWarnings warnings,
         TailWatch tails,
         ScanCursors cursors,
         AtomicInteger blocked,
@@ -39,14 +39,14 @@ public record CommandPorts(
         EventLoop loop,
         Clock clock) {
     /** True if a key names a stream that the client may read. */
-    Future<Boolean> exists(Reply answer, int word) {
-        StreamName name = answer.client.stream(answer.request.word(word));
+    Future<Boolean> exists(Reply reply, int word) {
+        StreamName name = reply.client.stream(reply.request.word(word));
         return name == null ? Future.succeededFuture(false) : keyspace.names().has(name);
     }
 
     /** A page of the names that the client may read. */
-    Future<List<String>> names(Reply answer, String after, int limit) {
-        return keyspace.names().list(answer.client.readable(), after, limit);
+    Future<List<String>> names(Reply reply, String after, int limit) {
+        return keyspace.names().list(reply.client.readable(), after, limit);
     }
 
     /**
@@ -55,14 +55,14 @@ public record CommandPorts(
      * @return an action that ends the counting
      * @throws Problem if the client has too many subscriptions
      */
-    public Runnable block(Reply answer) {
-        String client = answer.client.identity();
+    public Runnable block(Reply reply) {
+        String client = reply.client.identity();
         limits.subscribe(client);
-        answer.block();
+        reply.block();
         var unused = blocked.incrementAndGet();
         return () -> {
             limits.unsubscribe(client);
-            answer.isBlocked = false;
+            reply.isBlocked = false;
             var unusedCount = blocked.decrementAndGet();
         };
     }

@@ -49,7 +49,7 @@ public final class Commands {
                         "stream",
                         "Counts entries, and keeps them.",
                         Keys.ONE,
-                        answer -> IgnoredDeletion.run(answer, ports)));
+                        reply -> IgnoredDeletion.run(reply, ports)));
             }
             new ExpireCommands(ports, writing.writes()).all().forEach(this::add);
         }
@@ -93,28 +93,28 @@ public final class Commands {
                 group,
                 "Returns the seconds until a stream expires.",
                 Keys.ONE,
-                answer -> keys.timeToLive(answer, 1_000)));
+                reply -> keys.timeToLive(reply, 1_000)));
         add(Command.of(
                 "pttl",
                 2,
                 group,
                 "Returns the milliseconds until a stream expires.",
                 Keys.ONE,
-                answer -> keys.timeToLive(answer, 1)));
+                reply -> keys.timeToLive(reply, 1)));
         add(Command.of(
                 "expiretime",
                 2,
                 group,
                 "Returns the Unix second at which a stream expires.",
                 Keys.ONE,
-                answer -> keys.expireTime(answer, 1_000)));
+                reply -> keys.expireTime(reply, 1_000)));
         add(Command.of(
                 "pexpiretime",
                 2,
                 group,
                 "Returns the Unix millisecond at which a stream expires.",
                 Keys.ONE,
-                answer -> keys.expireTime(answer, 1)));
+                reply -> keys.expireTime(reply, 1)));
         add(Command.of("scan", -2, group, "Lists the streams.", Keys.NONE, keys::scan));
         add(Command.of("keys", 2, group, "Lists the streams whose names match.", Keys.NONE, keys::keys));
         String server = "server";
@@ -123,7 +123,7 @@ public final class Commands {
         add(Command.of("memory", -2, server, "Commands about memory.", Keys.NONE, Commands::noPart)
                 .with("usage", -3, "Returns the bytes of a stream.", Keys.SECOND, keys::memoryUsage));
         add(Command.of("command", -1, server, "Describes all commands.", Keys.NONE, now(this::describeAll))
-                .with("count", 2, "Counts the commands.", Keys.NONE, now(answer -> answer.out.number(table.size())))
+                .with("count", 2, "Counts the commands.", Keys.NONE, now(reply -> reply.out.number(table.size())))
                 .with("docs", -2, "Describes commands to people.", Keys.NONE, now(this::explain))
                 .with("info", -2, "Describes commands.", Keys.NONE, now(this::describe)));
     }
@@ -132,21 +132,21 @@ public final class Commands {
         String group = "stream";
         add(Command.of("xlen", 2, group, "Counts a stream's entries.", Keys.ONE, streams::length));
         add(Command.of(
-                "xrange", -4, group, "Returns entries of a range.", Keys.ONE, answer -> streams.range(answer, false)));
+                "xrange", -4, group, "Returns entries of a range.", Keys.ONE, reply -> streams.range(reply, false)));
         add(Command.of(
                 "xrevrange",
                 -4,
                 group,
                 "Returns entries of a range, newest first.",
                 Keys.ONE,
-                answer -> streams.range(answer, true)));
+                reply -> streams.range(reply, true)));
         add(Command.of(
                 "xread",
                 -4,
                 group,
                 "Returns entries behind an id, and may wait for them.",
                 Keys.NONE,
-                answer -> ReadCommand.run(answer, ports)));
+                reply -> ReadCommand.run(reply, ports)));
         add(Command.of("xinfo", -2, group, "Commands about streams.", Keys.NONE, Commands::noPart)
                 .with("stream", -3, "Describes a stream.", Keys.SECOND, streams::info)
                 .with("groups", 3, "Lists the groups.", Keys.SECOND, streams::groups)
@@ -161,7 +161,7 @@ public final class Commands {
                 group,
                 "Returns the server's time.",
                 Keys.NONE,
-                now(answer -> ServerCommands.time(answer, ports.clock()))));
+                now(reply -> ServerCommands.time(reply, ports.clock()))));
         add(Command.of("config", -2, group, "Commands about parameters.", Keys.NONE, Commands::noPart)
                 .with(
                         "get",
@@ -180,46 +180,46 @@ public final class Commands {
     }
 
     private static void addHelp(Command command) {
-        var unused = command.with("help", 2, "Returns this text.", Keys.NONE, now(answer -> {
-            answer.out.array(1 + 2L * command.parts().size());
-            answer.out.word(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> ...]. Subcommands are:");
+        var unused = command.with("help", 2, "Returns this text.", Keys.NONE, now(reply -> {
+            reply.out.array(1 + 2L * command.parts().size());
+            reply.out.word(command.name().toUpperCase(Locale.ROOT) + " <subcommand> [<arg> ...]. Subcommands are:");
             command.parts()
                     .forEach((name, part) ->
-                            answer.out.word(name.toUpperCase(Locale.ROOT)).word("    " + part.summary()));
+                            reply.out.word(name.toUpperCase(Locale.ROOT)).word("    " + part.summary()));
         }));
     }
 
     // ---- running
 
     /** Runs a command. The reply has ended when the future completes. */
-    public Future<Void> run(Reply answer) {
-        Request request = answer.request;
+    public Future<Void> run(Reply reply) {
+        Request request = reply.request;
         if (HTTP.contains(request.name(0))) {
-            answer.isLast = true;
+            reply.isLast = true;
             return Future.succeededFuture();
         }
         Command command = find(request);
         command.check(request.count());
-        if (!answer.client.isKnown() && !FOR_ALL.contains(command.name()) && !answer.addsInTransaction()) {
+        if (!reply.client.isKnown() && !FOR_ALL.contains(command.name()) && !reply.addsInTransaction()) {
             throw ErrorReply.noAuth();
         }
-        Transaction open = answer.client.transaction;
+        Transaction open = reply.client.transaction;
         if (open != null && !NEVER_QUEUED.contains(command.name())) {
-            answer.requests.forEach(each -> queue(each, open, answer));
+            reply.requests.forEach(each -> queue(each, open, reply));
             return Future.succeededFuture();
         }
-        return command.run().apply(answer);
+        return command.run().apply(reply);
     }
 
-    private void queue(Request request, Transaction open, Reply answer) {
+    private void queue(Request request, Transaction open, Reply reply) {
         try {
             if (writing != null) {
                 WriteCommands.checkQueued(request, open, writing.limits(), options);
             }
-            answer.queue(open, request);
-            answer.out.word("QUEUED");
+            reply.queue(open, request);
+            reply.out.word("QUEUED");
         } catch (ErrorReply refused) {
-            answer.refuse(request, refused);
+            reply.refuse(request, refused);
         }
     }
 
@@ -258,26 +258,26 @@ public final class Commands {
     }
 
     /** The action of a command that needs a subcommand. The check of its arity normally refuses such a request first. */
-    static Future<Void> noPart(Reply answer) {
-        return Future.failedFuture(Command.wrongNumber(answer.request.name(0)));
+    static Future<Void> noPart(Reply reply) {
+        return Future.failedFuture(Command.wrongNumber(reply.request.name(0)));
     }
 
     // ---- COMMAND
 
-    private void describeAll(Reply answer) {
-        answer.out.array(table.size());
-        table.values().forEach(command -> describe(command, answer.out));
+    private void describeAll(Reply reply) {
+        reply.out.array(table.size());
+        table.values().forEach(command -> describe(command, reply.out));
     }
 
     /** {@code COMMAND INFO [name …]}. */
-    private void describe(Reply answer) {
-        if (answer.request.count() == 2) {
-            describeAll(answer);
+    private void describe(Reply reply) {
+        if (reply.request.count() == 2) {
+            describeAll(reply);
             return;
         }
-        answer.out.array(answer.request.count() - 2);
-        for (int i = 2; i < answer.request.count(); i++) {
-            describe(table.get(answer.request.name(i)), answer.out);
+        reply.out.array(reply.request.count() - 2);
+        for (int i = 2; i < reply.request.count(); i++) {
+            describe(table.get(reply.request.name(i)), reply.out);
         }
     }
 
@@ -293,15 +293,15 @@ public final class Commands {
     }
 
     /** {@code COMMAND DOCS [name …]}, with which redis-cli completes what people type. */
-    private void explain(Reply answer) {
+    private void explain(Reply reply) {
         List<Command> wanted = new ArrayList<>();
-        for (int i = 2; i < answer.request.count(); i++) {
-            Command named = table.get(answer.request.name(i));
+        for (int i = 2; i < reply.request.count(); i++) {
+            Command named = table.get(reply.request.name(i));
             if (named != null) {
                 wanted.add(named);
             }
         }
-        explain(answer.request.count() == 2 ? table.values() : wanted, answer.out);
+        explain(reply.request.count() == 2 ? table.values() : wanted, reply.out);
     }
 
     private static void explain(Collection<Command> commands, ReplyWriter out) {

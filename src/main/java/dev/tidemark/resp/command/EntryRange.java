@@ -43,9 +43,9 @@ final class EntryRange {
         boolean firstPages;
     }
 
-    private final Reply answer;
+    private final Reply reply;
     private final Rules rules;
-    private final PageBudget kept;
+    private final PageBudget budget;
     private final StreamName name;
     private final PositionRange range;
 
@@ -60,13 +60,13 @@ final class EntryRange {
 
     private long count;
     private long written;
-    /** This range's part of {@link #kept}. */
+    /** This range's part of {@link #budget}. */
     private long ownBytes;
 
-    EntryRange(Reply answer, Rules rules, PageBudget kept, StreamName name, PositionRange range) {
-        this.answer = answer;
+    EntryRange(Reply reply, Rules rules, PageBudget budget, StreamName name, PositionRange range) {
+        this.reply = reply;
         this.rules = rules;
-        this.kept = kept;
+        this.budget = budget;
         this.name = name;
         this.range = range;
     }
@@ -90,7 +90,7 @@ final class EntryRange {
     /** Counts the entries; a stream that doesn't exist has none. Fails if a complete reply isn't possible. */
     Future<EntryRange> counted() {
         Promise<EntryRange> counted = Promise.promise();
-        answer.on(rules.entries.scan(name, range), counted, scan -> count(scan, counted));
+        reply.on(rules.entries.scan(name, range), counted, scan -> count(scan, counted));
         return counted.future()
                 .recover(failure -> isEmpty() && Problem.isNotFound(failure)
                         ? Future.succeededFuture(this)
@@ -98,11 +98,11 @@ final class EntryRange {
     }
 
     private void count(Reads.Scan scan, Promise<EntryRange> counted) {
-        answer.on(answer.page(scan, PAGE_EVENTS), counted, page -> {
+        reply.on(reply.page(scan, PAGE_EVENTS), counted, page -> {
             List<Slice> events = upToGap(page);
             boolean ends = page.end() || Slice.count(events) < Slice.count(page.events());
             take(events);
-            answer.countRetained(kept.bytes + (ends ? 0 : scan.keptBytes()));
+            reply.countRetained(budget.bytes + (ends ? 0 : scan.keptBytes()));
             if (ends && page.complete() && gap != null && count == 0) {
                 throw new GapErrors.AtGap(name, range, gap);
             }
@@ -116,7 +116,7 @@ final class EntryRange {
             if (ends) {
                 counted.complete(this);
             } else {
-                answer.later(counted, () -> count(scan, counted));
+                reply.later(counted, () -> count(scan, counted));
             }
         });
     }
@@ -128,13 +128,14 @@ final class EntryRange {
         count += Slice.count(events);
         last = last(events);
         long bytes = Slice.jsonBytes(events);
-        keepsAll &= kept.bytes == 0 || (kept.firstPages && pages.isEmpty()) || kept.bytes + bytes <= KEPT_BYTES_MAX;
+        keepsAll &=
+                budget.bytes == 0 || (budget.firstPages && pages.isEmpty()) || budget.bytes + bytes <= KEPT_BYTES_MAX;
         if (keepsAll) {
             // Most replies have one page, which isn't worth a copy.
-            List<Slice> page = kept.bytes == 0 ? events : Pinned.compact(events);
+            List<Slice> page = budget.bytes == 0 ? events : Pinned.compact(events);
             long pinned = Pinned.bytes(page);
             ownBytes += pinned;
-            kept.bytes += pinned;
+            budget.bytes += pinned;
             pages.add(page);
             lastKept = last;
         }
@@ -155,7 +156,7 @@ final class EntryRange {
      */
     private List<Slice> upToGap(ReadPage page) {
         for (Gap next : rules.passesGaps ? List.<Gap>of() : page.gaps()) {
-            if (answer.client.gaps.has(name, range, next)) {
+            if (reply.client.gaps.has(name, range, next)) {
                 continue;
             }
             if (gap == null
@@ -176,7 +177,7 @@ final class EntryRange {
     /** Writes the only entry of a range, without an array around it. */
     void writeOnly() {
         if (isEmpty()) {
-            answer.out.none();
+            reply.out.none();
         } else {
             write(pages.get(0));
         }
@@ -185,7 +186,7 @@ final class EntryRange {
     /** Writes the array, piece by piece. */
     Future<Void> write() {
         Promise<Void> done = Promise.promise();
-        answer.out.array(count);
+        reply.out.array(count);
         writeKept(0, done);
         return done.future();
     }
@@ -197,12 +198,12 @@ final class EntryRange {
             return;
         }
         pages.clear();
-        kept.bytes -= ownBytes;
-        answer.countRetained(kept.bytes);
+        budget.bytes -= ownBytes;
+        reply.countRetained(budget.bytes);
         if (written == count) {
             done.complete();
         } else {
-            answer.on(rules.entries.scan(name, rest()), done, scan -> writeRest(scan, done));
+            reply.on(rules.entries.scan(name, rest()), done, scan -> writeRest(scan, done));
         }
     }
 
@@ -217,9 +218,9 @@ final class EntryRange {
     }
 
     private void writeRest(Reads.Scan scan, Promise<Void> done) {
-        answer.on(answer.page(scan, PAGE_EVENTS), done, page -> {
+        reply.on(reply.page(scan, PAGE_EVENTS), done, page -> {
             write(page.events());
-            answer.countRetained(kept.bytes + scan.keptBytes());
+            reply.countRetained(budget.bytes + scan.keptBytes());
             if (written == count) {
                 goOn(done, done::complete);
             } else if (page.end()) {
@@ -231,10 +232,10 @@ final class EntryRange {
     }
 
     private void goOn(Promise<Void> done, Runnable next) {
-        if (answer.out.length() < answer.pieceBytes() / 2) {
+        if (reply.out.length() < reply.pieceBytes() / 2) {
             next.run();
         } else {
-            answer.flush(done, next);
+            reply.flush(done, next);
         }
     }
 
@@ -244,7 +245,7 @@ final class EntryRange {
             Slice slice = events.get(range.descending() ? slices - 1 - s : s);
             for (int i = 0; i < slice.count(); i++) {
                 int index = range.descending() ? slice.to() - 1 - i : slice.from() + i;
-                EventFields.write(slice.chunk(), index, answer.out);
+                EventFields.write(slice.chunk(), index, reply.out);
             }
         }
         written += Slice.count(events);

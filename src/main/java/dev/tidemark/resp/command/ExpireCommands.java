@@ -38,21 +38,21 @@ final class ExpireCommands {
                                 "generic",
                                 "Sets expire_after in seconds.",
                                 key,
-                                answer -> run(answer, parse(answer.request, SECOND_MS))),
+                                reply -> run(reply, parse(reply.request, SECOND_MS))),
                         Command.of(
                                 "pexpire",
                                 -3,
                                 "generic",
                                 "Sets expire_after in milliseconds.",
                                 key,
-                                answer -> run(answer, parse(answer.request, 1))),
+                                reply -> run(reply, parse(reply.request, 1))),
                         Command.of(
                                 "persist",
                                 2,
                                 "generic",
                                 "Clears expire_after.",
                                 key,
-                                answer -> run(answer, Expiry.NEVER)));
+                                reply -> run(reply, Expiry.NEVER)));
     }
 
     /** True for a request that deletes its stream at once. */
@@ -95,10 +95,10 @@ final class ExpireCommands {
         return List.copyOf(all);
     }
 
-    private Future<Void> run(Reply answer, Expiry expiry) {
-        StreamName name = Client.nameOrNull(answer.request.word(1));
-        Future<Boolean> done = name == null ? Future.succeededFuture(false) : change(answer.client, name, expiry);
-        return answer.with(CommandPorts.orIfAbsent(done, false), changed -> answer.out.number(changed ? 1 : 0));
+    private Future<Void> run(Reply reply, Expiry expiry) {
+        StreamName name = Client.nameOrNull(reply.request.word(1));
+        Future<Boolean> done = name == null ? Future.succeededFuture(false) : change(reply.client, name, expiry);
+        return reply.with(CommandPorts.orIfAbsent(done, false), changed -> reply.out.number(changed ? 1 : 0));
     }
 
     private Future<Boolean> change(Client client, StreamName name, Expiry expiry) {

@@ -43,27 +43,27 @@ public final class GapErrors {
     }
 
     /** Makes the reply for the failure of a read without a group. Other failures than {@link AtGap} stay as they are. */
-    static Future<Void> ofRange(Reply answer, CommandPorts ports, Throwable failure) {
+    static Future<Void> ofRange(Reply reply, CommandPorts ports, Throwable failure) {
         if (!(failure instanceof AtGap at)) {
             return Future.failedFuture(failure);
         }
-        boolean repeats = ports.notices()
-                .countGapError(List.of(answer.client.identity(), at.stream, ReportedGaps.start(at.range)));
+        boolean repeats = ports.warnings()
+                .countGapError(List.of(reply.client.identity(), at.stream, ReportedGaps.start(at.range)));
         if (ports.options().onGap() == CommandOptions.OnGap.ONCE) {
-            answer.client.gaps.add(at.stream, at.range, at.gap);
+            reply.client.gaps.add(at.stream, at.range, at.gap);
         } else if (repeats) {
-            ports.notices().stuckAtGap(at.stream);
+            ports.warnings().stuckAtGap(at.stream);
         }
         return fail(ports, new ErrorReply("GAP " + at.text()), repeats);
     }
 
     /** Like {@link #ofRange}, for a group that has stopped at a gap. The group sets its own warning. */
-    public static Future<Void> ofGroup(Reply answer, CommandPorts ports, Throwable failure) {
+    public static Future<Void> ofGroup(Reply reply, CommandPorts ports, Throwable failure) {
         return failure instanceof Problem stop && stop.kind() == Problem.Kind.EXPIRED
                 ? fail(
                         ports,
                         ErrorReply.of(stop),
-                        ports.notices().countGapError(List.of(answer.client.identity(), stop.detail())))
+                        ports.warnings().countGapError(List.of(reply.client.identity(), stop.detail())))
                 : Future.failedFuture(failure);
     }
 

@@ -12,18 +12,18 @@ import java.util.Iterator;
 
 /** {@code XDEL key id …} with {@code resp.xdel: ignore}: removes nothing. The reply counts the entries that exist, because libraries check it. */
 final class IgnoredDeletion {
-    private final Reply answer;
+    private final Reply reply;
     private final CommandPorts ports;
     private final StreamName name;
     private final Iterator<EntryId> ids;
     private final Promise<Void> done = Promise.promise();
     private long found;
 
-    private IgnoredDeletion(Reply answer, CommandPorts ports, StreamName name) {
-        this.answer = answer;
+    private IgnoredDeletion(Reply reply, CommandPorts ports, StreamName name) {
+        this.reply = reply;
         this.ports = ports;
         this.name = name;
-        ids = answer.request.words().stream()
+        ids = reply.request.words().stream()
                 .skip(2)
                 .map(EntryId::exact)
                 .distinct()
@@ -31,17 +31,17 @@ final class IgnoredDeletion {
                 .iterator();
     }
 
-    static Future<Void> run(Reply answer, CommandPorts ports) {
-        StreamName name = Client.nameOrNull(answer.request.word(1));
+    static Future<Void> run(Reply reply, CommandPorts ports) {
+        StreamName name = Client.nameOrNull(reply.request.word(1));
         if (name != null) {
-            mustWriteOrConsume(answer.client, name);
+            mustWriteOrConsume(reply.client, name);
         }
-        return answer.then(ports.exists(answer, 1), exists -> {
+        return reply.then(ports.exists(reply, 1), exists -> {
             if (name == null || !exists) {
-                answer.out.number(0);
+                reply.out.number(0);
                 return Future.succeededFuture();
             }
-            IgnoredDeletion deletion = new IgnoredDeletion(answer, ports, name);
+            IgnoredDeletion deletion = new IgnoredDeletion(reply, ports, name);
             deletion.next();
             return deletion.done.future();
         });
@@ -58,20 +58,20 @@ final class IgnoredDeletion {
 
     private void next() {
         if (!ids.hasNext()) {
-            answer.out.number(found);
+            reply.out.number(found);
             done.complete();
             return;
         }
         EntryId id = ids.next();
         EntryRange entry = new EntryRange(
-                answer,
+                reply,
                 ports.passingGaps(),
                 new EntryRange.PageBudget(),
                 name,
                 new PositionRange(id.before(), id.position(), 1, false));
-        answer.on(entry.counted(), done, counted -> {
+        reply.on(entry.counted(), done, counted -> {
             found += counted.isEmpty() ? 0 : 1;
-            answer.later(done, this::next);
+            reply.later(done, this::next);
         });
     }
 }

@@ -32,90 +32,90 @@ final class KeyCommands {
         this.ports = ports;
     }
 
-    Future<Void> type(Reply answer) {
-        return answer.with(ports.exists(answer, 1), exists -> answer.out.word(exists ? "stream" : "none"));
+    Future<Void> type(Reply reply) {
+        return reply.with(ports.exists(reply, 1), exists -> reply.out.word(exists ? "stream" : "none"));
     }
 
-    Future<Void> exists(Reply answer) {
+    Future<Void> exists(Reply reply) {
         Promise<Void> done = Promise.promise();
-        countExisting(answer, 1, 0, done);
+        countExisting(reply, 1, 0, done);
         return done.future();
     }
 
     /** Checks a batch of keys at a time, because a client may name thousands. */
-    private void countExisting(Reply answer, int from, long before, Promise<Void> done) {
-        int to = Math.min(answer.request.count(), from + KEYS_AT_ONCE);
+    private void countExisting(Reply reply, int from, long before, Promise<Void> done) {
+        int to = Math.min(reply.request.count(), from + KEYS_AT_ONCE);
         List<Future<Boolean>> asked = IntStream.range(from, to)
-                .mapToObj(word -> ports.exists(answer, word))
+                .mapToObj(word -> ports.exists(reply, word))
                 .toList();
-        answer.on(Future.all(asked), done, all -> {
+        reply.on(Future.all(asked), done, all -> {
             long count = before + asked.stream().filter(Future::result).count();
-            if (to < answer.request.count()) {
-                answer.later(done, () -> countExisting(answer, to, count, done));
+            if (to < reply.request.count()) {
+                reply.later(done, () -> countExisting(reply, to, count, done));
             } else {
-                answer.out.number(count);
+                reply.out.number(count);
                 done.complete();
             }
         });
     }
 
     /** {@code TTL} and {@code PTTL}: -1 for a key that never expires, -2 for none. */
-    Future<Void> timeToLive(Reply answer, long unitMs) {
-        return expiry(answer, unitMs, 0);
+    Future<Void> timeToLive(Reply reply, long unitMs) {
+        return expiry(reply, unitMs, 0);
     }
 
     /** {@code EXPIRETIME} and {@code PEXPIRETIME}: like {@link #timeToLive}, but as a Unix time. */
-    Future<Void> expireTime(Reply answer, long unitMs) {
-        return expiry(answer, unitMs, ports.clock().wallMs());
+    Future<Void> expireTime(Reply reply, long unitMs) {
+        return expiry(reply, unitMs, ports.clock().wallMs());
     }
 
-    private Future<Void> expiry(Reply answer, long unitMs, long fromMs) {
-        StreamName name = answer.client.stream(answer.request.word(1));
+    private Future<Void> expiry(Reply reply, long unitMs, long fromMs) {
+        StreamName name = reply.client.stream(reply.request.word(1));
         Future<Long> left = name == null
                 ? Future.succeededFuture(-2L)
                 : ports.keyspace()
                         .names()
                         .expiresInMs(name)
                         .map(ms -> ms == Units.NONE ? -1 : (fromMs + ms + unitMs / 2) / unitMs);
-        return answer.with(CommandPorts.orIfAbsent(left, -2L), answer.out::number);
+        return reply.with(CommandPorts.orIfAbsent(left, -2L), reply.out::number);
     }
 
     /** {@code MEMORY USAGE key [SAMPLES n]}: bytes of live log and archive. */
-    Future<Void> memoryUsage(Reply answer) {
-        Request request = answer.request;
+    Future<Void> memoryUsage(Reply reply) {
+        Request request = reply.request;
         if (request.count() != 3 && (request.count() != 5 || !request.name(3).equals("samples"))) {
             throw ErrorReply.syntax();
         }
-        StreamName name = answer.client.stream(request.word(2));
+        StreamName name = reply.client.stream(request.word(2));
         Future<Long> bytes = name == null
                 ? Future.succeededFuture(-1L)
                 : ports.reads().seam(name).map(seam -> seam.liveBytes() + seam.archiveBytes());
-        return answer.with(CommandPorts.orIfAbsent(bytes, -1L), known -> {
+        return reply.with(CommandPorts.orIfAbsent(bytes, -1L), known -> {
             if (known < 0) {
-                answer.out.none();
+                reply.out.none();
             } else {
-                answer.out.number(known);
+                reply.out.number(known);
             }
         });
     }
 
-    Future<Void> size(Reply answer) {
-        return answer.with(count(answer), answer.out::number);
+    Future<Void> size(Reply reply) {
+        return reply.with(count(reply), reply.out::number);
     }
 
-    private Future<Long> count(Reply answer) {
-        return ports.keyspace().names().count(answer.client.readable());
+    private Future<Long> count(Reply reply) {
+        return ports.keyspace().names().count(reply.client.readable());
     }
 
-    Future<Void> keys(Reply answer) {
-        return KeysCommand.run(answer, ports);
+    Future<Void> keys(Reply reply) {
+        return KeysCommand.run(reply, ports);
     }
 
     // ---- SCAN
 
     /** {@code SCAN cursor [MATCH pattern] [COUNT n] [TYPE type]}. */
-    Future<Void> scan(Reply answer) {
-        Request request = answer.request;
+    Future<Void> scan(Reply reply) {
+        Request request = reply.request;
         long cursor = request.number(1, ErrorReply.error("invalid cursor"));
         int count = SCAN_COUNT;
         Glob match = null;
@@ -131,15 +131,15 @@ final class KeyCommands {
                 default -> throw ErrorReply.syntax();
             }
         }
-        return scan(answer, ports.cursors().nameAt(cursor), count, streams, match);
+        return scan(reply, ports.cursors().nameAt(cursor), count, streams, match);
     }
 
-    private Future<Void> scan(Reply answer, String after, int count, boolean streams, @Nullable Glob match) {
-        return answer.with(ports.names(answer, after, count), page -> {
+    private Future<Void> scan(Reply reply, String after, int count, boolean streams, @Nullable Glob match) {
+        return reply.with(ports.names(reply, after, count), page -> {
             long next = page.size() < count ? 0 : ports.cursors().after(page.get(count - 1));
             List<String> names = streams ? matching(page, match) : List.of();
-            answer.out.array(2).text(Long.toString(next)).array(names.size());
-            names.forEach(answer.out::text);
+            reply.out.array(2).text(Long.toString(next)).array(names.size());
+            names.forEach(reply.out::text);
         });
     }
 
@@ -159,19 +159,19 @@ final class KeyCommands {
     // ---- INFO
 
     /** {@code INFO [section …]}: the fields that Redis clients and browsing tools read. */
-    Future<Void> info(Reply answer) {
-        List<String> wanted = IntStream.range(1, answer.request.count())
-                .mapToObj(answer.request::name)
+    Future<Void> info(Reply reply) {
+        List<String> wanted = IntStream.range(1, reply.request.count())
+                .mapToObj(reply.request::name)
                 .toList();
         boolean all = wanted.isEmpty() || wanted.stream().anyMatch(List.of("all", "default", "everything")::contains);
         // Clients ask for INFO when they connect. So an unreachable shard costs only the section that counts the keys.
         Future<Long> keys =
-                all || wanted.contains("keyspace") ? count(answer).otherwise(-1L) : Future.succeededFuture(-1L);
-        return answer.with(keys, count -> info(answer, name -> all || wanted.contains(name), count));
+                all || wanted.contains("keyspace") ? count(reply).otherwise(-1L) : Future.succeededFuture(-1L);
+        return reply.with(keys, count -> info(reply, name -> all || wanted.contains(name), count));
     }
 
     /** @param keys negative if the number isn't known */
-    private void info(Reply answer, Predicate<String> wanted, long keys) {
+    private void info(Reply reply, Predicate<String> wanted, long keys) {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put(
                 "server", "redis_version:" + REDIS_VERSION + "\r\nredis_mode:standalone\r\nserver_name:tidemark\r\n");
@@ -192,6 +192,6 @@ final class KeyCommands {
                         .append(lines);
             }
         });
-        answer.out.lines(text.toString());
+        reply.out.lines(text.toString());
     }
 }

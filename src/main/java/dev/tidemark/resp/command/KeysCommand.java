@@ -12,7 +12,7 @@ final class KeysCommand {
     /** Heap for a name in the list, besides its characters. */
     private static final int NAME_BYTES = 8;
 
-    private final Reply answer;
+    private final Reply reply;
     private final CommandPorts ports;
     private final Glob pattern;
     private final List<String> names = new ArrayList<>();
@@ -20,20 +20,20 @@ final class KeysCommand {
 
     private long bytes;
 
-    private KeysCommand(Reply answer, CommandPorts ports) {
+    private KeysCommand(Reply reply, CommandPorts ports) {
         this.ports = ports;
-        this.answer = answer;
-        pattern = new Glob(answer.request.text(1));
+        this.reply = reply;
+        pattern = new Glob(reply.request.text(1));
     }
 
-    static Future<Void> run(Reply answer, CommandPorts ports) {
-        KeysCommand keys = new KeysCommand(answer, ports);
+    static Future<Void> run(Reply reply, CommandPorts ports) {
+        KeysCommand keys = new KeysCommand(reply, ports);
         keys.collect("");
         return keys.done.future();
     }
 
     private void collect(String after) {
-        answer.on(ports.names(answer, after, STREAMS_PER_TASK), done, this::take);
+        reply.on(ports.names(reply, after, STREAMS_PER_TASK), done, this::take);
     }
 
     private void take(List<String> page) {
@@ -41,23 +41,23 @@ final class KeysCommand {
             names.add(name);
             bytes += NAME_BYTES + name.length();
         }
-        answer.countRetained(bytes);
+        reply.countRetained(bytes);
         if (page.size() == STREAMS_PER_TASK) {
-            answer.later(done, () -> collect(page.get(STREAMS_PER_TASK - 1)));
+            reply.later(done, () -> collect(page.get(STREAMS_PER_TASK - 1)));
         } else {
-            answer.out.array(names.size());
+            reply.out.array(names.size());
             write(0);
         }
     }
 
     private void write(int from) {
         for (int i = from; i < names.size(); i++) {
-            if (i > from && answer.out.length() >= answer.pieceBytes() / 2) {
+            if (i > from && reply.out.length() >= reply.pieceBytes() / 2) {
                 int next = i;
-                answer.flush(done, () -> write(next));
+                reply.flush(done, () -> write(next));
                 return;
             }
-            answer.out.text(names.get(i));
+            reply.out.text(names.get(i));
         }
         done.complete();
     }

@@ -24,7 +24,7 @@ final class ReadCommand {
     /** Number of streams that a read handles in one task of the event loop. */
     private static final int STREAMS_PER_TASK = 16;
 
-    private final Reply answer;
+    private final Reply reply;
     private final CommandPorts ports;
     private final long beganNs;
     private final Promise<Void> done = Promise.promise();
@@ -76,20 +76,20 @@ final class ReadCommand {
         }
     }
 
-    private ReadCommand(Reply answer, CommandPorts ports) {
-        this.answer = answer;
+    private ReadCommand(Reply reply, CommandPorts ports) {
+        this.reply = reply;
         this.ports = ports;
         beganNs = ports.clock().monotonicNs();
     }
 
-    static Future<Void> run(Reply answer, CommandPorts ports) {
-        ReadCommand read = new ReadCommand(answer, ports);
-        read.parse(answer.request);
+    static Future<Void> run(Reply reply, CommandPorts ports) {
+        ReadCommand read = new ReadCommand(reply, ports);
+        read.parse(reply.request);
         read.poll();
         return read.done
                 .future()
                 .andThen(ended -> read.stopWaiting())
-                .recover(failure -> GapErrors.ofRange(answer, ports, failure));
+                .recover(failure -> GapErrors.ofRange(reply, ports, failure));
     }
 
     // ---- the request
@@ -97,7 +97,7 @@ final class ReadCommand {
     private void parse(Request request) {
         ReadOptions options = ReadOptions.parse(request, false);
         count = options.count();
-        blockMs = answer.mayBlock() ? options.blockMs() : -1;
+        blockMs = reply.mayBlock() ? options.blockMs() : -1;
         for (int i = 0; i < options.keys().size(); i++) {
             keys.add(new Key(options.keys().get(i), options.ids().get(i)));
         }
@@ -124,10 +124,10 @@ final class ReadCommand {
     }
 
     /** Counts the entries of one stream after the other, and continues with those that have some. */
-    private void poll(int from, EntryRange.PageBudget kept, List<Key> found, List<EntryRange> entries) {
+    private void poll(int from, EntryRange.PageBudget budget, List<Key> found, List<EntryRange> entries) {
         for (int i = from; i < keys.size(); i++) {
             Key key = keys.get(i);
-            StreamName name = answer.client.stream(key.name);
+            StreamName name = reply.client.stream(key.name);
             boolean isDue = key.isDue;
             key.isDue = false;
             if (name == null || !isDue) {
@@ -136,30 +136,30 @@ final class ReadCommand {
             int next = i + 1;
             Position after = key.after;
             if (after == null) {
-                answer.on(
+                reply.on(
                         outlasting(key, findEnd(key, name)),
                         done,
-                        known -> next(next, () -> poll(next, kept, found, entries)));
+                        known -> next(next, () -> poll(next, budget, found, entries)));
                 return;
             }
             if (ports.keyspace().mayHaveMore(name, after)) {
                 PositionRange range =
                         new PositionRange(after, Position.MAX, key.wantsLast ? 1 : limit(), key.wantsLast);
                 EntryRange behind =
-                        new EntryRange(answer, key.wantsLast ? ports.passingGaps() : ports.rules(), kept, name, range);
-                answer.on(outlasting(key, behind.counted().map(counted -> !counted.isEmpty())), done, has -> {
+                        new EntryRange(reply, key.wantsLast ? ports.passingGaps() : ports.rules(), budget, name, range);
+                reply.on(outlasting(key, behind.counted().map(counted -> !counted.isEmpty())), done, has -> {
                     if (has) {
                         found.add(key);
                         entries.add(behind);
                     }
-                    next(next, () -> poll(next, kept, found, entries));
+                    next(next, () -> poll(next, budget, found, entries));
                 });
                 return;
             }
         }
         if (!found.isEmpty()) {
             stopWaiting();
-            answer.out.streams(found.size());
+            reply.out.streams(found.size());
             write(0, found, entries);
         } else if (blockMs < 0) {
             endWithoutEntries();
@@ -171,7 +171,7 @@ final class ReadCommand {
     /** Continues with the next stream, and sometimes yields the event loop, because a client may name thousands. */
     private void next(int index, Runnable step) {
         if (index % STREAMS_PER_TASK == 0) {
-            answer.later(done, step);
+            reply.later(done, step);
         } else {
             step.run();
         }
@@ -179,7 +179,7 @@ final class ReadCommand {
 
     /** Finds the position that {@code $} stands for. The next poll reads from there. */
     private Future<Boolean> findEnd(Key key, StreamName name) {
-        return answer.with(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), end -> {
+        return reply.with(CommandPorts.orIfAbsent(ports.keyspace().end(name), Position.ZERO), end -> {
                     key.after = end;
                     key.isDue = true;
                     isWoken = true;
@@ -213,13 +213,13 @@ final class ReadCommand {
             done.complete();
             return;
         }
-        answer.out.stream(found.get(i).name);
+        reply.out.stream(found.get(i).name);
         int next = i + 1;
-        answer.on(entries.get(i).write(), done, written -> next(next, () -> write(next, found, entries)));
+        reply.on(entries.get(i).write(), done, written -> next(next, () -> write(next, found, entries)));
     }
 
     private void endWithoutEntries() {
-        answer.out.noArray();
+        reply.out.noArray();
         done.tryComplete();
     }
 
@@ -233,9 +233,9 @@ final class ReadCommand {
 
     private void await() {
         if (!isWaiting) {
-            unblock = ports.block(answer);
+            unblock = ports.block(reply);
             isWaiting = true;
-            answer.whenGone = this::stopWaiting;
+            reply.whenGone = this::stopWaiting;
             if (blockMs > 0) {
                 long spentMs = (ports.clock().monotonicNs() - beganNs) / 1_000_000;
                 timeout = ports.loop().schedule(Math.max(1, blockMs - spentMs), this::timeOut);
@@ -243,7 +243,7 @@ final class ReadCommand {
         }
         if (followAll() || isWoken) {
             // Events may have come before the stream was followed.
-            answer.later(done, this::poll);
+            reply.later(done, this::poll);
             return;
         }
         isPolling = false;
@@ -259,7 +259,7 @@ final class ReadCommand {
     private boolean followAll() {
         boolean isNew = false;
         for (Key key : keys) {
-            StreamName name = answer.client.stream(key.name);
+            StreamName name = reply.client.stream(key.name);
             if (name == null) {
                 key.unfollow();
             } else if (key.unfollow == null) {
@@ -278,7 +278,7 @@ final class ReadCommand {
         isWoken = true;
         if (!isPolling && isWaiting) {
             isPolling = true;
-            answer.later(done, this::poll);
+            reply.later(done, this::poll);
         }
     }
 

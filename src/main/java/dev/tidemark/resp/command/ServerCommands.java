@@ -16,20 +16,20 @@ final class ServerCommands {
     private ServerCommands() {}
 
     /** Seconds and microseconds of the clock from which ids are made. */
-    static void time(Reply answer, Clock clock) {
+    static void time(Reply reply, Clock clock) {
         long nowMs = clock.wallMs();
-        answer.out.array(2).text(Long.toString(nowMs / 1_000)).text(Long.toString(nowMs % 1_000 * 1_000));
+        reply.out.array(2).text(Long.toString(nowMs / 1_000)).text(Long.toString(nowMs % 1_000 * 1_000));
     }
 
     /** {@code CONFIG GET pattern …}. */
-    static void parameters(Reply answer) {
-        List<Glob> patterns = IntStream.range(2, answer.request.count())
-                .mapToObj(i -> new Glob(answer.request.name(i)))
+    static void parameters(Reply reply) {
+        List<Glob> patterns = IntStream.range(2, reply.request.count())
+                .mapToObj(i -> new Glob(reply.request.name(i)))
                 .toList();
         List<String> names = PARAMETERS.keySet().stream()
                 .filter(name -> patterns.stream().anyMatch(pattern -> pattern.matches(name)))
                 .toList();
-        answer.out.map(names.size());
-        names.forEach(name -> answer.out.text(name).text(PARAMETERS.getOrDefault(name, "")));
+        reply.out.map(names.size());
+        names.forEach(name -> reply.out.text(name).text(PARAMETERS.getOrDefault(name, "")));
     }
 }

@@ -32,16 +32,16 @@ final class StreamCommands {
     }
 
     /** {@code XLEN key}. */
-    Future<Void> length(Reply answer) {
-        StreamName name = answer.client.stream(answer.request.word(1));
+    Future<Void> length(Reply reply) {
+        StreamName name = reply.client.stream(reply.request.word(1));
         Future<Long> length =
                 name == null ? Future.succeededFuture(0L) : ports.entries().length(name);
-        return answer.with(CommandPorts.orIfAbsent(length, 0L), answer.out::number);
+        return reply.with(CommandPorts.orIfAbsent(length, 0L), reply.out::number);
     }
 
     /** {@code XRANGE key start end [COUNT n]}; {@code XREVRANGE} has end and start the other way round. */
-    Future<Void> range(Reply answer, boolean reverse) {
-        Request request = answer.request;
+    Future<Void> range(Reply reply, boolean reverse) {
+        Request request = reply.request;
         EntryId start = EntryId.rangeStart(request.word(reverse ? 3 : 2));
         EntryId end = EntryId.rangeEnd(request.word(reverse ? 2 : 3));
         long count = Long.MAX_VALUE;
@@ -51,33 +51,33 @@ final class StreamCommands {
             }
             count = Math.max(0, request.number(i + 1));
         }
-        StreamName name = answer.client.stream(request.word(1));
+        StreamName name = reply.client.stream(request.word(1));
         if (name == null) {
-            answer.out.array(0);
+            reply.out.array(0);
             return Future.succeededFuture();
         }
         if (count == 0) {
-            return answer.with(ports.exists(answer, 1), exists -> {
+            return reply.with(ports.exists(reply, 1), exists -> {
                 if (exists) {
-                    answer.out.noArray();
+                    reply.out.noArray();
                 } else {
-                    answer.out.array(0);
+                    reply.out.array(0);
                 }
             });
         }
         PositionRange range = new PositionRange(start.before(), end.position(), count, reverse);
-        return new EntryRange(answer, ports.rules(), new EntryRange.PageBudget(), name, range)
+        return new EntryRange(reply, ports.rules(), new EntryRange.PageBudget(), name, range)
                 .counted()
-                .compose(EntryRange::write, failure -> GapErrors.ofRange(answer, ports, failure));
+                .compose(EntryRange::write, failure -> GapErrors.ofRange(reply, ports, failure));
     }
 
     // ---- XINFO
 
     /** Runs a subcommand of XINFO if its key exists. */
-    private Future<Void> ofExisting(Reply answer, Function<StreamName, Future<Void>> part) {
+    private Future<Void> ofExisting(Reply reply, Function<StreamName, Future<Void>> part) {
         Promise<Void> done = Promise.promise();
-        answer.on(ports.exists(answer, 2), done, exists -> {
-            StreamName name = answer.client.stream(answer.request.word(2));
+        reply.on(ports.exists(reply, 2), done, exists -> {
+            StreamName name = reply.client.stream(reply.request.word(2));
             if (!exists || name == null) {
                 throw ErrorReply.noSuchKey();
             }
@@ -91,36 +91,39 @@ final class StreamCommands {
     }
 
     /** {@code XINFO GROUPS key}. */
-    Future<Void> groups(Reply answer) {
+    Future<Void> groups(Reply reply) {
         return ofExisting(
-                answer, name -> answer.then(groupsOf(name), all -> GroupViews.groups(answer, ports.entries(), all)));
+                reply, name -> reply.then(groupsOf(name), all -> GroupViews.groups(reply, ports.entries(), all)));
     }
 
     /** {@code XINFO CONSUMERS key group}. */
-    Future<Void> consumers(Reply answer) {
+    Future<Void> consumers(Reply reply) {
         return views == null
-                ? ofExisting(
-                        answer, name -> Future.failedFuture(new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS)))
-                : views.consumers(answer);
+                ? ofExisting(reply, name -> Future.failedFuture(new ErrorReply("NOGROUP " + MissingCommands.NO_GROUPS)))
+                : views.consumers(reply);
     }
 
     /** {@code XINFO STREAM key [FULL [COUNT n]]}. */
-    Future<Void> info(Reply answer) {
+    Future<Void> info(Reply reply) {
         return ofExisting(
-                answer, name -> answer.then(ports.entries().deleted(name), deleted -> info(answer, name, deleted)));
+                reply, name -> reply.then(ports.entries().deleted(name), deleted -> info(reply, name, deleted)));
     }
 
-    private Future<Void> info(Reply answer, StreamName name, NavigableSet<Position> deleted) {
-        Request request = answer.request;
+    private Future<Void> info(Reply reply, StreamName name, NavigableSet<Position> deleted) {
+        Request request = reply.request;
         boolean full = request.count() > 3;
         long count = full ? fullCount(request) : 1;
-        EntryRange.PageBudget kept = new EntryRange.PageBudget();
-        kept.firstPages = true;
-        EntryRange first = entries(answer, kept, name, count, false);
-        EntryRange last = entries(answer, kept, name, 1, true);
+        EntryRange.PageBudget budget = new EntryRange.PageBudget();
+        budget.firstPages = true;
+        EntryRange first = entries(reply, budget, name, count, false);
+        EntryRange last = entries(reply, budget, name, 1, true);
         EntryRange newest = ports.options().skipsBlanks()
                 ? new EntryRange(
-                        answer, ports.withBlanks(), kept, name, new PositionRange(Position.ZERO, Position.MAX, 1, true))
+                        reply,
+                        ports.withBlanks(),
+                        budget,
+                        name,
+                        new PositionRange(Position.ZERO, Position.MAX, 1, true))
                 : last;
         Position lastDeleted = deleted.isEmpty() ? Position.ZERO : deleted.last();
         return ports.entries()
@@ -133,11 +136,11 @@ final class StreamCommands {
                         .compose(added -> (newest.isEmpty() && added > 0
                                         ? lastErased(name)
                                         : Future.succeededFuture(newest.last()))
-                                .compose(lastId -> answer.then(groupsOf(name), groups -> {
-                                    writeSummary(answer.out, added, length, first.firstId(), lastId, lastDeleted, full);
+                                .compose(lastId -> reply.then(groupsOf(name), groups -> {
+                                    writeSummary(reply.out, added, length, first.firstId(), lastId, lastDeleted, full);
                                     return full
-                                            ? writeFull(answer, first, groups, count)
-                                            : writeShort(answer, first, last, groups.size());
+                                            ? writeFull(reply, first, groups, count)
+                                            : writeShort(reply, first, last, groups.size());
                                 }))));
     }
 
@@ -163,9 +166,10 @@ final class StreamCommands {
     }
 
     /** Returns the range of the first or last entries. Gaps are passed, because the reply describes only the existing entries. */
-    private EntryRange entries(Reply answer, EntryRange.PageBudget kept, StreamName name, long count, boolean reverse) {
+    private EntryRange entries(
+            Reply reply, EntryRange.PageBudget budget, StreamName name, long count, boolean reverse) {
         PositionRange range = new PositionRange(Position.ZERO, Position.MAX, count, reverse);
-        return new EntryRange(answer, ports.passingGaps(), kept, name, range);
+        return new EntryRange(reply, ports.passingGaps(), budget, name, range);
     }
 
     /** Writes the fields before the entries. The sizes of Redis's radix tree are estimates. */
@@ -188,20 +192,20 @@ final class StreamCommands {
         out.text("recorded-first-entry-id").text(firstId);
     }
 
-    private static Future<Void> writeShort(Reply answer, EntryRange first, EntryRange last, int groups) {
-        answer.out.text("groups").number(groups);
-        answer.out.text("first-entry");
+    private static Future<Void> writeShort(Reply reply, EntryRange first, EntryRange last, int groups) {
+        reply.out.text("groups").number(groups);
+        reply.out.text("first-entry");
         first.writeOnly();
-        answer.out.text("last-entry");
+        reply.out.text("last-entry");
         last.writeOnly();
         return Future.succeededFuture();
     }
 
-    private Future<Void> writeFull(Reply answer, EntryRange entries, List<GroupInfo> groups, long count) {
-        answer.out.text("entries");
-        return answer.then(entries.write(), written -> {
-            answer.out.text("groups").array(groups.size());
-            return views == null ? Future.succeededFuture() : views.full(answer, groups, count);
+    private Future<Void> writeFull(Reply reply, EntryRange entries, List<GroupInfo> groups, long count) {
+        reply.out.text("entries");
+        return reply.then(entries.write(), written -> {
+            reply.out.text("groups").array(groups.size());
+            return views == null ? Future.succeededFuture() : views.full(reply, groups, count);
         });
     }
 }

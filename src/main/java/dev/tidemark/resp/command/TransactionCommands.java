@@ -9,31 +9,31 @@ import io.vertx.core.Future;
 final class TransactionCommands {
     private TransactionCommands() {}
 
-    static void begin(Reply answer) {
-        if (answer.client.transaction != null) {
+    static void begin(Reply reply) {
+        if (reply.client.transaction != null) {
             // Written and not thrown, because this mistake doesn't spoil the transaction.
-            answer.out.error(ErrorReply.error("MULTI calls can not be nested"));
+            reply.out.error(ErrorReply.error("MULTI calls can not be nested"));
             return;
         }
-        answer.client.transaction = new Transaction();
-        answer.out.word("OK");
+        reply.client.transaction = new Transaction();
+        reply.out.word("OK");
     }
 
-    static Future<Void> execute(Reply answer) {
-        return answer.runAll(end(answer, "EXEC"));
+    static Future<Void> execute(Reply reply) {
+        return reply.runAll(end(reply, "EXEC"));
     }
 
-    static void discard(Reply answer) {
-        var unused = end(answer, "DISCARD");
-        answer.out.word("OK");
+    static void discard(Reply reply) {
+        var unused = end(reply, "DISCARD");
+        reply.out.word("OK");
     }
 
-    private static Transaction end(Reply answer, String word) {
-        Transaction open = answer.client.transaction;
+    private static Transaction end(Reply reply, String word) {
+        Transaction open = reply.client.transaction;
         if (open == null) {
             throw ErrorReply.error(word + " without MULTI");
         }
-        answer.client.transaction = null;
+        reply.client.transaction = null;
         return open;
     }
 }

@@ -46,10 +46,10 @@ final class WriteCommands {
 
     static List<Command> of(CommandPorts ports, WritePorts writing, GroupViews views) {
         ClaimCommands claims = new ClaimCommands(writing, ports.entries(), ports.clock());
-        Function<Reply, Future<Void>> add = answer -> AddCommand.run(answer, ports, writing);
-        Function<Reply, Future<Void>> delete = answer -> RemoveCommands.delete(answer, writing.writes());
-        Function<Reply, Future<Void>> read = answer -> GroupReadCommand.run(answer, ports, writing);
-        Function<Reply, Future<Void>> ack = answer -> AckCommand.run(answer, ports, writing);
+        Function<Reply, Future<Void>> add = reply -> AddCommand.run(reply, ports, writing);
+        Function<Reply, Future<Void>> delete = reply -> RemoveCommands.delete(reply, writing.writes());
+        Function<Reply, Future<Void>> read = reply -> GroupReadCommand.run(reply, ports, writing);
+        Function<Reply, Future<Void>> ack = reply -> AckCommand.run(reply, ports, writing);
         return List.of(
                 Command.of("xadd", -5, STREAM, "Appends an entry.", Keys.ONE, add),
                 Command.of(
@@ -58,7 +58,7 @@ final class WriteCommands {
                         STREAM,
                         "Returns 0: history stays.",
                         Keys.ONE,
-                        answer -> RemoveCommands.trim(answer, ports, writing.groups())),
+                        reply -> RemoveCommands.trim(reply, ports, writing.groups())),
                 Command.of("del", -2, "generic", "Deletes streams with their archives.", Keys.ALL, delete),
                 Command.of("unlink", -2, "generic", "Deletes streams with their archives.", Keys.ALL, delete),
                 groupCommands(new GroupCommands(ports, writing)),
@@ -70,7 +70,7 @@ final class WriteCommands {
                         STREAM,
                         "Releases entries.",
                         Keys.ONE,
-                        answer -> NackCommand.run(answer, writing.groups())),
+                        reply -> NackCommand.run(reply, writing.groups())),
                 Command.of("xpending", -3, STREAM, "Lists pending entries.", Keys.ONE, views::pending),
                 Command.of("xclaim", -6, STREAM, "Hands entries to a consumer.", Keys.ONE, claims::claim),
                 Command.of("xautoclaim", -6, STREAM, "Hands idle entries to a consumer.", Keys.ONE, claims::claimAny));

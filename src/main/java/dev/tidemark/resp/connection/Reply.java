@@ -93,13 +93,13 @@ public final class Reply {
 
     /** Counts the events that the reply keeps on the heap until the client has read them. */
     public void countRetained(long bytes) {
-        connection.intake.keepsEvents(bytes);
+        connection.backPressure.keepsEvents(bytes);
     }
 
     /** Reads a page when there is room for it. The result's handler must count what it {@link #countRetained}. */
     public Future<ReadPage> page(Reads.Scan scan, int eventsMax) {
         int bytes = pieceBytes();
-        return connection.intake.withRoom(
+        return connection.backPressure.withRoom(
                 memory().pageBytes(bytes, scan.members()), begun, () -> scan.next(eventsMax, bytes));
     }
 
@@ -109,7 +109,7 @@ public final class Reply {
 
     /** Refuses a large reply that has reserved nothing, if there is no room for it and it hasn't begun. */
     public void admit(long bytes) {
-        if (!begun && !connection.intake.admitsResponse(bytes)) {
+        if (!begun && !connection.backPressure.admitsResponse(bytes)) {
             throw memory().refusal(MemoryUse.RESPONSES);
         }
     }

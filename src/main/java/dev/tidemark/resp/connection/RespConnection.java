@@ -50,7 +50,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     public final Client client;
     final ConnectionMemory memory;
-    final BackPressure intake;
+    final BackPressure backPressure;
     private final Lease commands;
     private final Channel channel;
     private final ChannelHandlerContext output;
@@ -61,7 +61,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     private final Thread eventLoop = Thread.currentThread();
 
     /** The running reply; null between requests. */
-    private @Nullable Reply answer;
+    private @Nullable Reply reply;
     /** The next step of a reply that waits until the client has read more. */
     private @Nullable Runnable next;
     /** Time since which a request is awaited. */
@@ -99,8 +99,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         memory = ofEdge.connections.memory;
         output = socket.channelHandlerContext();
         channel = output.channel();
-        intake = new BackPressure(channel, ofEdge.connections, this::inputEnded);
-        watch = new OutputWatch(intake, ofEdge.pingMs, ofEdge.pingMs);
+        backPressure = new BackPressure(channel, ofEdge.connections, this::inputEnded);
+        watch = new OutputWatch(backPressure, ofEdge.pingMs, ofEdge.pingMs);
         commands = memory.clients.lease(MemoryUse.COMMANDS);
         large = new LargeRequest(
                 ofEdge.bodies, ofEdge.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
@@ -113,7 +113,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     public void begin() {
         int waitingMax = memory.waitingBytesMax();
         channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(waitingMax / 2, waitingMax));
-        intake.install();
+        backPressure.install();
         if (ofEdge.writing != null) {
             channel.config()
                     .setRecvByteBufAllocator(
@@ -126,7 +126,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public boolean admits(ByteBuf in) {
-        return intake.admitsRequest(answer == null, in);
+        return backPressure.admitsRequest(reply == null, in);
     }
 
     @Override
@@ -207,7 +207,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     }
 
     private void begin(Reply begun) {
-        answer = begun;
+        reply = begun;
         run(begun).onComplete(result -> here(begun, () -> end(begun, result)));
     }
 
@@ -242,7 +242,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         }
         if (ofEdge.limits.countsBytes()) {
             // The bytes of a queued request were counted when it came.
-            ofEdge.limits.used(client.identity(), (ended == answer ? ended.requestBytes : 0) + sentBytes);
+            ofEdge.limits.used(client.identity(), (ended == reply ? ended.requestBytes : 0) + sentBytes);
         }
         sentBytes = 0;
         return true;
@@ -252,15 +252,15 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         if (!finish(ended, result)) {
             return;
         }
-        answer = null;
+        reply = null;
         sinceNs = ofEdge.clock.monotonicNs();
         large.release();
         commands.hold(Math.min(commands.bytes(), client.queuedBytes()));
-        intake.keepsEvents(0);
+        backPressure.keepsEvents(0);
         if (ended.isLast || inputIsOver) {
             close();
         } else {
-            intake.resumeDecoding();
+            backPressure.resumeDecoding();
         }
     }
 
@@ -279,7 +279,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Records that the client sends nothing more. A running request still gets its reply, unless it waits for events. */
     private void inputEnded() {
         inputIsOver = true;
-        Reply last = answer;
+        Reply last = reply;
         if (last == null || last.isBlocked) {
             close();
         }
@@ -287,7 +287,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     /** Ends a wait that has begun after the client had left, or after the server began to stop. */
     void closeIfWaitIsInVain() {
-        Reply current = answer;
+        Reply current = reply;
         if (current != null && current.isBlocked && (inputIsOver || current.isLast)) {
             close();
         }
@@ -309,7 +309,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     @Override
     public void writabilityChanged() {
         Runnable step = next;
-        Reply current = answer;
+        Reply current = reply;
         if (step != null && current != null && channel.isWritable()) {
             next = null;
             later(current, step);
@@ -321,7 +321,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     /** Runs a step after the other waiting work of the event loop, unless the reply has ended by then. */
     void later(Reply of, Runnable step) {
         VertxLoops.runSlice(context, () -> {
-            if (answer == of) {
+            if (reply == of) {
                 step.run();
             }
         });
@@ -331,7 +331,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
     void here(Reply of, Runnable step) {
         if (Thread.currentThread() != eventLoop) {
             context.runOnContext(v -> here(of, step));
-        } else if (answer == of) {
+        } else if (reply == of) {
             step.run();
         }
     }
@@ -358,8 +358,8 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         if (closingNs == 0) {
             closingNs = Math.max(1, ofEdge.clock.monotonicNs());
         }
-        Reply left = answer;
-        answer = null;
+        Reply left = reply;
+        reply = null;
         next = null;
         large.release();
         commands.release();
@@ -372,7 +372,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     /** Ends the connection because the server stops: now if it is idle or blocked, otherwise after the running reply. */
     public void stop() {
-        Reply current = answer;
+        Reply current = reply;
         if (current == null || current.isBlocked) {
             close();
         } else {
@@ -387,7 +387,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     @Override
     public long unusedNs(long nowNs) {
-        Reply current = answer;
+        Reply current = reply;
         if (closingNs != 0 || (current != null && !current.isBlocked)) {
             return 0;
         }
@@ -396,11 +396,11 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
 
     /** Cuts the client off if it reads nothing, or is gone. */
     public void tick(long nowNs) {
-        intake.count();
+        backPressure.count();
         boolean late = closingNs != 0 && nowNs - closingNs >= ofEdge.closeMs * 1_000_000;
-        if (late || watch.isStuck(answer != null, true, nowNs)) {
+        if (late || watch.isStuck(reply != null, true, nowNs)) {
             abort();
-        } else if (answer == null
+        } else if (reply == null
                 && commands.bytes() > 0
                 && nowNs - sinceNs >= SILENT_NS
                 && memory.clients.isUnderPressure()) {

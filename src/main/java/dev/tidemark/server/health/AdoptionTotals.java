@@ -50,7 +50,7 @@ record AdoptionTotals(int streams, long behind, long marginMs, long held, List<S
             marginMs = Math.min(marginMs, status.marginMs());
             held += held(stream.settings(), status);
             String warning = Stream.of(actionNeeded(stream.settings(), status, nowMs), missing(status))
-                    .filter(told -> !told.isEmpty())
+                    .filter(reported -> !reported.isEmpty())
                     .collect(Collectors.joining(", and "));
             if (!warning.isEmpty() && ++troubled <= WARNINGS_MAX) {
                 warnings.add(stream.name() + ": " + warning);

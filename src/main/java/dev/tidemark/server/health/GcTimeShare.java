@@ -23,8 +23,8 @@ final class GcTimeShare {
         int slot = (int) (samples++ % SAMPLES);
         atNs[slot] = nowNs;
         collectingMs[slot] = ms;
-        for (long look = samples - 2; look >= Math.max(0, samples - SAMPLES); look--) {
-            int before = (int) (look % SAMPLES);
+        for (long check = samples - 2; check >= Math.max(0, samples - SAMPLES); check--) {
+            int before = (int) (check % SAMPLES);
             long passedNs = nowNs - atNs[before];
             if (passedNs >= WINDOW_NS) {
                 return (ms - collectingMs[before]) * 1_000_000 * 100 > passedNs * PERCENT;

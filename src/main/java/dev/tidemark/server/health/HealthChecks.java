@@ -111,7 +111,7 @@ public final class HealthChecks implements Health {
             checks.add(warned("collections", lagging));
         }
         List<String> unswept = Stream.of(
-                        shard.sweeper().warning(), shard.aging().warning())
+                        shard.sweeper().warning(), shard.ageEraser().warning())
                 .filter(one -> !one.isEmpty())
                 .toList();
         if (!unswept.isEmpty()) {

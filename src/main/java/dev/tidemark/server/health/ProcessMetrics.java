@@ -91,11 +91,11 @@ public final class ProcessMetrics {
     private void responses(Scrape out) {
         Map<List<String>, Long> sums = new HashMap<>();
         for (HttpEdge edge : edges) {
-            edge.metrics.responses((route, status, answers) ->
-                    sums.merge(List.of("route", route, "status", Integer.toString(status)), answers, Long::sum));
+            edge.metrics.responses((route, status, responses) ->
+                    sums.merge(List.of("route", route, "status", Integer.toString(status)), responses, Long::sum));
         }
-        sums.forEach((labels, answers) -> out.counter(
-                "tidemark_http_requests", "Answers to HTTP requests", answers, labels.toArray(String[]::new)));
+        sums.forEach((labels, responses) -> out.counter(
+                "tidemark_http_requests", "Answers to HTTP requests", responses, labels.toArray(String[]::new)));
     }
 
     private void followers(Scrape out) {
@@ -113,7 +113,7 @@ public final class ProcessMetrics {
                 "Events put into frames for subscribers; those of one event loop share them",
                 sum(FollowMetrics::encodedEvents));
         for (Closed reason : Closed.values()) {
-            long closed = sum(figures -> figures.closedFor(reason));
+            long closed = sum(metrics -> metrics.closedFor(reason));
             out.counter("tidemark_subscribers_closed", "Subscriptions that ended", closed, "reason", reason.label());
         }
         out.histogram(
@@ -158,8 +158,8 @@ public final class ProcessMetrics {
                 edges.stream().mapToLong(edge -> edge.searchMetrics.matched()).sum());
     }
 
-    private long sum(ToLongFunction<FollowMetrics> figure) {
-        return edges.stream().map(HttpEdge::followMetrics).mapToLong(figure).sum();
+    private long sum(ToLongFunction<FollowMetrics> metric) {
+        return edges.stream().map(HttpEdge::followMetrics).mapToLong(metric).sum();
     }
 
     private List<DurationHistogram> ofEdges(Function<HttpEdge, DurationHistogram> histogram) {

@@ -112,11 +112,11 @@ final class ServerMetrics {
     }
 
     private void reads(StreamReads reads) {
-        for (ReadMetrics.Origin place : ReadMetrics.Origin.values()) {
+        for (ReadMetrics.Origin origin : ReadMetrics.Origin.values()) {
             out.labelled(
                     "source",
-                    place.label(),
-                    () -> reads(reads.metrics.events(place), reads.metrics.firstEvents(place)));
+                    origin.label(),
+                    () -> reads(reads.metrics.events(origin), reads.metrics.firstEvents(origin)));
         }
         subscribers(out, reads.subscriptions(), reads.subscriptionsBehind());
     }

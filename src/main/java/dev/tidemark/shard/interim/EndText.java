@@ -52,9 +52,9 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 .position(end.count().watermark())
                 .number(end.count().missing());
         maybe(to, end.finish(), finish -> to.position(finish.id()).text(finish.reason()));
-        StreamEnd.Metrics figures = end.metrics();
-        to.position(figures.earliest()).number(figures.events()).number(figures.bytes());
-        each(to, figures.removed(), gap -> write(to, gap));
+        StreamEnd.Metrics metrics = end.metrics();
+        to.position(metrics.earliest()).number(metrics.events()).number(metrics.bytes());
+        each(to, metrics.removed(), gap -> write(to, gap));
         to.number(end.stripes().size());
         for (int i = 0; i < end.stripes().size(); i++) {
             write(to, end.count().of(i), end.stripes().get(i));
@@ -131,7 +131,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         Position watermark = BinaryFields.position(from);
         long missing = BinaryFields.number(from);
         Finish finish = maybe(from, () -> new Finish(BinaryFields.position(from), BinaryFields.text(from)));
-        StreamEnd.Metrics figures = new StreamEnd.Metrics(
+        StreamEnd.Metrics metrics = new StreamEnd.Metrics(
                 BinaryFields.position(from),
                 BinaryFields.number(from),
                 BinaryFields.number(from),
@@ -151,7 +151,7 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 .filter(stripe -> !counts.get(stripe).equals(StripeCount.NONE))
                 .collect(Collectors.toMap(stripe -> stripe, counts::get));
         String sequence = from.hasRemaining() ? BinaryFields.text(from) : null;
-        return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), figures);
+        return new StreamEnd(stripes, finish, sequence, new ArchiveCount(watermark, used, missing), metrics);
     }
 
     private static StreamEnd.Stripe stripe(ByteBuffer from, Position watermark) {

@@ -207,7 +207,8 @@ public final class EndWriter {
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {
-                    boolean isIdle = rests || stream.isIdle() || stream.idling().isUnopened();
+                    boolean isIdle =
+                            rests || stream.isIdle() || stream.idleState().isUnopened();
                     return table.write(
                             id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
                 })
@@ -238,7 +239,7 @@ public final class EndWriter {
     public Future<Void> vouch() {
         // Young streams first: one that becomes direct is awake before it stops being young. One that becomes idle
         // meanwhile writes its own end.
-        return voucher.renew(note, () -> shard.retell().compose(told -> checkRegistry()), () -> {
+        return voucher.renew(note, () -> shard.retell().compose(reported -> checkRegistry()), () -> {
             Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
             return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
                     .compose(young -> writeAll(

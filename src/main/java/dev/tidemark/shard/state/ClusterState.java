@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  */
 record ClusterState(
         Vertx vertx,
-        OpenedState found,
+        OpenedState opened,
         FormatGate formats,
         AtomicBoolean mayCreate,
         ReservationCopies copies,
@@ -40,19 +40,19 @@ record ClusterState(
         Function<Storage.Dependencies, Storage> kind)
         implements ShardState {
     @Override
-    public Storage storage(Storage.Dependencies ground) {
-        return kind.apply(ground);
+    public Storage storage(Storage.Dependencies dependencies) {
+        return kind.apply(dependencies);
     }
 
     /** Fetches the run id anew, because Redis may have failed over since the start. */
     @Override
     public Future<String> redisRunId() {
-        return found.live().liveLog().facts().map(RedisFacts::runId);
+        return opened.live().liveLog().facts().map(RedisFacts::runId);
     }
 
     @Override
     public Future<Void> keepReservation(AcknowledgedFile acknowledged) {
-        ReservationFile file = found.data().reservation();
+        ReservationFile file = opened.data().reservation();
         return vertx.executeBlocking(() -> Map.entry(Objects.requireNonNull(file.read()), file.text()))
                 .compose(written -> {
                     boolean creates = mayCreate.get();
@@ -87,7 +87,7 @@ record ClusterState(
      * registry if it finds a reservation, and would treat a stream that the registry has lost as idle.
      */
     private Future<Void> write(String reservation) {
-        LiveLog liveLog = found.live().liveLog();
+        LiveLog liveLog = opened.live().liveLog();
         return mayCreate.get()
                 ? liveLog.reserve(reservation).onSuccess(written -> mayCreate.set(false))
                 : liveLog.renewReservation(reservation);
@@ -100,10 +100,10 @@ record ClusterState(
 
     @Override
     public Future<?> fenceUploads(boolean suspectsLoss) {
-        TierOwner owner = found.tierOwner();
+        TierOwner owner = opened.tierOwner();
         return owner == null
                 ? Future.succeededFuture()
-                : found.live()
+                : opened.live()
                         .liveLog()
                         .confirmClaim()
                         .compose(ours -> TierStart.onWorker(vertx, () -> {

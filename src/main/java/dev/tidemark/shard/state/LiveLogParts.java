@@ -52,7 +52,7 @@ public record LiveLogParts(
             @Nullable RedisAddress address,
             Function<RedisAddress, RedisSettings> settings,
             boolean takePrefix,
-            OwnershipSettings tenure,
+            OwnershipSettings ownership,
             int memoryHighPercent,
             String fsync,
             long maxmemory) {}

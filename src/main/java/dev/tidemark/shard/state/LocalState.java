@@ -59,17 +59,17 @@ import org.jspecify.annotations.Nullable;
 public final class LocalState implements ShardState {
 
     private final Vertx vertx;
-    private final OpenedState found;
+    private final OpenedState openedState;
     private final FormatGate formats;
     private final DeletedStreams deleted;
     private final @Nullable ProgressMarks marks;
 
-    private LocalState(Vertx vertx, OpenedState found, DeletedStreams deleted, @Nullable ProgressMarks marks) {
+    private LocalState(Vertx vertx, OpenedState openedState, DeletedStreams deleted, @Nullable ProgressMarks marks) {
         this.marks = marks;
         this.deleted = deleted;
-        formats = new FormatMarks(vertx, found.data()::mark);
+        formats = new FormatMarks(vertx, openedState.data()::mark);
         this.vertx = vertx;
-        this.found = found;
+        this.openedState = openedState;
     }
 
     /** Fills a new directory from the tier. Then starts Redis and lists the streams on disk, both at the same time. */
@@ -140,23 +140,24 @@ public final class LocalState implements ShardState {
                                         new OpenedState.Young(onDisk.queue(), onDisk.own(), young, Position.ZERO));
                             }));
                 })
-                .compose(found -> compare(found, machine).map(marks -> new LocalState(vertx, found, deleted, marks)));
+                .compose(openedState ->
+                        compare(openedState, machine).map(marks -> new LocalState(vertx, openedState, deleted, marks)));
     }
 
     /**
      * Compares the directory with an external Redis. Null for the server's own Redis, whose files are part of each copy
      * of the directory.
      */
-    private static Future<@Nullable ProgressMarks> compare(OpenedState found, Machine machine) {
-        ReservationFile file = found.data().reservation();
-        return found.live().child() != null
+    private static Future<@Nullable ProgressMarks> compare(OpenedState openedState, Machine machine) {
+        ReservationFile file = openedState.data().reservation();
+        return openedState.live().child() != null
                 ? Future.succeededFuture()
                 : machine.vertx()
                         .executeBlocking(Executors.callable(() -> {
                             var unused = file.read();
                         }))
                         .compose(read -> ProgressMarks.open(
-                                found.live().liveLog(), found.data().id(), file, machine.clock()));
+                                openedState.live().liveLog(), openedState.data().id(), file, machine.clock()));
     }
 
     /**
@@ -293,13 +294,13 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public OpenedState found() {
-        return found;
+    public OpenedState opened() {
+        return openedState;
     }
 
     @Override
     public Future<String> redisRunId() {
-        return Future.succeededFuture(found.live().facts().runId());
+        return Future.succeededFuture(openedState.live().facts().runId());
     }
 
     @Override
@@ -329,7 +330,7 @@ public final class LocalState implements ShardState {
     }
 
     @Override
-    public Storage storage(Storage.Dependencies ground) {
-        return ground.options().tier() == null ? new DiskStorage(ground) : new TieredStorage(ground);
+    public Storage storage(Storage.Dependencies dependencies) {
+        return dependencies.options().tier() == null ? new DiskStorage(dependencies) : new TieredStorage(dependencies);
     }
 }

@@ -10,11 +10,11 @@ import dev.tidemark.shard.storage.Storage;
  * thread.
  */
 public interface ShardState extends ShardIds.Store {
-    OpenedState found();
+    OpenedState opened();
 
     /** The gate that locks older versions out of this state before a newer format is written. */
     FormatGate formats();
 
     /** Creates the shard's kind of storage. Called once. */
-    Storage storage(Storage.Dependencies ground);
+    Storage storage(Storage.Dependencies dependencies);
 }

@@ -81,7 +81,7 @@ public final class TakeOver {
     private final long epoch;
     private final StartSteps steps;
     private final Machine machine;
-    private final LiveLogParts.OwnershipSettings tenure;
+    private final LiveLogParts.OwnershipSettings ownership;
     private final Function<String, Future<Boolean>> refuses;
     private final ClaimWait wait;
 
@@ -121,7 +121,7 @@ public final class TakeOver {
         this.steps = steps;
         this.machine = machine;
         this.refuses = refuses;
-        tenure = options.redis().tenure();
+        ownership = options.redis().ownership();
         wait = new ClaimWait(vertx, machine.clock(), url());
     }
 
@@ -169,7 +169,7 @@ public final class TakeOver {
         LiveLogParts live = claiming.live.result();
         AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
         ReservationCopies copies = claiming.copies;
-        Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || tenure.isUnsafe()
+        Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || ownership.isUnsafe()
                 ? Future.succeededFuture()
                 : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
         Interim interim = claiming.interim;
@@ -194,25 +194,25 @@ public final class TakeOver {
                     mayCreate,
                     copies,
                     beginCopies,
-                    ground -> new InterimStorage(ground, interim));
+                    dependencies -> new InterimStorage(dependencies, interim));
         }
         OpenedState.Young young = Objects.requireNonNull(claiming.young);
         StreamRecords.Listing folders = Objects.requireNonNull(claiming.folders);
-        OpenedState found =
+        OpenedState openedState =
                 new OpenedState(data, live, records, folders, archive(data), claiming.owner.result(), claims, young);
         return new ClusterState(
                 vertx,
-                found,
+                openedState,
                 formats,
                 mayCreate,
                 copies,
                 beginCopies,
-                ground -> new ClusterStorage(ground, epoch, note()));
+                dependencies -> new ClusterStorage(dependencies, epoch, note()));
     }
 
     private String note() {
         Term ours = term;
-        return ours == null ? "" : new TermNote(tenure.url(), ours).text();
+        return ours == null ? "" : new TermNote(ownership.url(), ours).text();
     }
 
     /**
@@ -262,7 +262,7 @@ public final class TakeOver {
      * data directories.
      */
     private LiveLog liveLog(DataDirectory data) {
-        PrefixOwner.Witness witness = tenure.isUnsafe()
+        PrefixOwner.Witness witness = ownership.isUnsafe()
                 ? SuccessorCheck.lenient(vertx, () -> hasSuccessor(data))
                 : SuccessorCheck.strict(
                         vertx,
@@ -270,7 +270,9 @@ public final class TakeOver {
                         () -> machine.store(url()),
                         run -> Objects.requireNonNull(claimed).copies.moveTo(run));
         return LiveLogParts.external(
-                machine, options.redis(), new PrefixOwner("shard", data.location(), epoch, tenure.leaseMs(), witness));
+                machine,
+                options.redis(),
+                new PrefixOwner("shard", data.location(), epoch, ownership.leaseMs(), witness));
     }
 
     private boolean hasSuccessor(DataDirectory data) throws IOException {
@@ -359,7 +361,7 @@ public final class TakeOver {
                     () -> term,
                     data.path(),
                     Objects.requireNonNull(options.redis().address()).isCluster());
-            check = new CopyCheck(machine, liveLog, copies, tenure.isUnsafe());
+            check = new CopyCheck(machine, liveLog, copies, ownership.isUnsafe());
         }
 
         private static <T> Future<T> notAsked() {
@@ -436,7 +438,7 @@ public final class TakeOver {
             if (check.seesLoss()) {
                 return Future.failedFuture("Redis may have lost events");
             }
-            if (vouched.result().isPresent() && tenure.isUnsafe()) {
+            if (vouched.result().isPresent() && ownership.isUnsafe()) {
                 return Future.succeededFuture();
             }
             if (check.needsTier()) {

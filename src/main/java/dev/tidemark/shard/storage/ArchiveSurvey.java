@@ -45,7 +45,7 @@ final class ArchiveSurvey implements StartupFolds.Ports {
     /** Delay before the events of killed processes are folded, so that the first clients' streams are opened first. */
     private static final long ORPHANS_MS = 2_000;
 
-    private final Storage.Dependencies ground;
+    private final Storage.Dependencies dependencies;
     private final StreamStore store;
     private final Folds fold;
     private final RetentionVerticle retention;
@@ -54,26 +54,29 @@ final class ArchiveSurvey implements StartupFolds.Ports {
     /** The streams whose folders have unread headers, in the order of their next checks. Guarded by this. */
     private final Set<StreamId> unfinished = new LinkedHashSet<>();
     /** The streams that a worker is checking. */
-    private final Set<StreamId> looking = ConcurrentHashMap.newKeySet();
+    private final Set<StreamId> checking = ConcurrentHashMap.newKeySet();
 
-    ArchiveSurvey(Storage.Dependencies ground, StreamStore store, Folds fold, RetentionVerticle retention) {
-        this.ground = ground;
+    ArchiveSurvey(Storage.Dependencies dependencies, StreamStore store, Folds fold, RetentionVerticle retention) {
+        this.dependencies = dependencies;
         this.store = store;
         this.fold = fold;
         this.retention = retention;
-        archives = ground.found().archive();
+        archives = dependencies.opened().archive();
     }
 
     void begin(StreamDirectory directory) {
         Collection<KeeperStream> streams = directory.view();
-        if (!ground.found().young().own().isEmpty()) {
-            ground.work()
+        if (!dependencies.opened().young().own().isEmpty()) {
+            dependencies
+                    .work()
                     .every(
                             IDLE_SURVEY_MS,
                             "the folders of idle streams can't be looked at",
-                            () -> ground.vertx()
+                            () -> dependencies
+                                    .vertx()
                                     .executeBlocking(
-                                            () -> ground.found()
+                                            () -> dependencies
+                                                    .opened()
                                                     .young()
                                                     .queue()
                                                     .catalog()
@@ -82,22 +85,25 @@ final class ArchiveSurvey implements StartupFolds.Ports {
                                     .compose(folders -> surveyIdle(
                                             directory, folders.keySet().iterator())));
         }
-        ground.work()
+        dependencies
+                .work()
                 .every(
                         BackgroundWork.SELDOM_MS,
                         "the archives can't be looked at",
                         () -> survey(new ArrayDeque<>(streams)))
-                .onSuccess(surveyed -> tellOfMissingFiles());
-        ground.work()
+                .onSuccess(surveyed -> reportMissingFiles());
+        dependencies
+                .work()
                 .every(
                         BackgroundWork.OFTEN_MS,
                         "the archives can't be looked at",
                         () -> unfinishedCount() == 0
                                 ? Future.succeededFuture()
-                                : ground.work().onWorker(() -> finishLooks(directory)));
+                                : dependencies.work().onWorker(() -> finishChecks(directory)));
         List<LiveStream> known = List.copyOf(streams);
-        StartupFolds orphans = new StartupFolds(ground.liveLog(), ground.liveLog(), this, ground.clock());
-        ground.vertx().setTimer(ORPHANS_MS, timer -> orphans.start(known));
+        StartupFolds startupFolds =
+                new StartupFolds(dependencies.liveLog(), dependencies.liveLog(), this, dependencies.clock());
+        dependencies.vertx().setTimer(ORPHANS_MS, timer -> startupFolds.start(known));
     }
 
     /**
@@ -112,9 +118,10 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         List<KeeperStream> some = Stream.generate(left::remove)
                 .limit(Math.min(left.size(), SURVEYED_AT_ONCE))
                 .toList();
-        return ground.work()
-                .onWorker(() -> some.forEach(this::look))
-                .compose(looked -> ground.vertx().timer(SURVEY_PAUSE_MS))
+        return dependencies
+                .work()
+                .onWorker(() -> some.forEach(this::check))
+                .compose(checked -> dependencies.vertx().timer(SURVEY_PAUSE_MS))
                 .compose(passed -> survey(left));
     }
 
@@ -129,21 +136,22 @@ final class ArchiveSurvey implements StartupFolds.Ports {
             done.complete();
             return;
         }
-        ground.work()
+        dependencies
+                .work()
                 .onWorker(() -> {
                     for (int i = 0; i < IDLE_A_SECOND && left.hasNext(); i++) {
                         Optional.ofNullable(directory.find(left.next()))
                                 .filter(KeeperStream::isIdle)
-                                .ifPresent(this::look);
+                                .ifPresent(this::check);
                     }
                 })
-                .compose(looked -> ground.vertx().timer(1_000))
+                .compose(checked -> dependencies.vertx().timer(1_000))
                 .onComplete(passed -> surveyIdle(directory, left, done), done::fail);
     }
 
-    private void finishLooks(StreamDirectory directory) {
+    private void finishChecks(StreamDirectory directory) {
         for (int left = unfinishedCount(); left > 0 && !archives.heads().isEmpty(); left--) {
-            Optional.ofNullable(directory.find(takeUnfinished())).ifPresent(this::look);
+            Optional.ofNullable(directory.find(takeUnfinished())).ifPresent(this::check);
         }
     }
 
@@ -161,8 +169,8 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         unfinished.add(stream);
     }
 
-    private void look(KeeperStream stream) {
-        if (isStopping() || !looking.add(stream.id())) {
+    private void check(KeeperStream stream) {
+        if (isStopping() || !checking.add(stream.id())) {
             return;
         }
         boolean lost = false;
@@ -174,14 +182,14 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         } catch (ArchiveException e) {
             LOG.warn("{}", e.getMessage());
         } finally {
-            looking.remove(stream.id());
+            checking.remove(stream.id());
         }
         if (lost || fold.status(stream).isFailing()) {
             fold.fold(stream).onFailure(failure -> LOG.debug("{}", failure.getMessage()));
         }
     }
 
-    private void tellOfMissingFiles() {
+    private void reportMissingFiles() {
         int count = archives.faults().all().size();
         if (count > 0) {
             LOG.warn(
@@ -205,11 +213,11 @@ final class ArchiveSurvey implements StartupFolds.Ports {
 
     @Override
     public Future<?> pause(long ms) {
-        return ground.vertx().timer(ms);
+        return dependencies.vertx().timer(ms);
     }
 
     @Override
     public boolean isStopping() {
-        return ground.work().isStopping();
+        return dependencies.work().isStopping();
     }
 }

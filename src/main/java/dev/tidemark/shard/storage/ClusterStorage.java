@@ -35,7 +35,7 @@ public final class ClusterStorage extends TieredStorage {
     private static final long CONFIRM_MS = 3_000;
 
     private final RedisRecords records;
-    private final RegistryResync retelling;
+    private final RegistryResync registryResync;
     private final EndWriter ends;
     private final JournalHolds holds;
     private final TierRules rules;
@@ -44,17 +44,18 @@ public final class ClusterStorage extends TieredStorage {
      * @param epoch number of this owner
      * @param note for the next owner, who finds it in the voucher
      */
-    public ClusterStorage(Dependencies ground, long epoch, String note) {
-        super(ground);
+    public ClusterStorage(Dependencies dependencies, long epoch, String note) {
+        super(dependencies);
         records = new RedisRecords(
-                ground,
+                dependencies,
                 store,
                 this::streams,
                 this::removeFromTier,
                 stream -> Future.succeededFuture(tier.isPurging(stream)));
-        retelling = new RegistryResync(ground, records, this::streams);
-        ends = new EndWriter(ground.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(ground.vertx()));
-        holds = new JournalHolds(ground.liveLog());
+        registryResync = new RegistryResync(dependencies, records, this::streams);
+        ends = new EndWriter(
+                dependencies.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(dependencies.vertx()));
+        holds = new JournalHolds(dependencies.liveLog());
         TierRules ofTier = super.rules();
         rules = new TierRules(
                 holds.limit(ends::trimmable), ofTier.prunable(), ofTier.leavable(), ofTier.localMaxAgeMs());
@@ -101,7 +102,8 @@ public final class ClusterStorage extends TieredStorage {
 
     @Override
     public Future<ArchiveCalls.Sizes> sizes(StreamId stream, long fileBytes, long segmentBytes) {
-        return ground.vertx()
+        return dependencies
+                .vertx()
                 .executeBlocking(
                         () -> new ArchiveCalls.Sizes(
                                 Pruning.size(folders.archive(stream), fileBytes), tier.size(stream, segmentBytes)),
@@ -124,7 +126,7 @@ public final class ClusterStorage extends TieredStorage {
     @Override
     void settleTombstone(StreamId stream, int stripes) {
         holds.forget(stream);
-        ground.found().records().remove(stream);
+        dependencies.opened().records().remove(stream);
     }
 
     @Override
@@ -141,17 +143,17 @@ public final class ClusterStorage extends TieredStorage {
      */
     @Override
     public Future<?> firstListing() {
-        for (StreamRecord stream : ground.found().listing().unfinished()) {
+        for (StreamRecord stream : dependencies.opened().listing().unfinished()) {
             tier.purgeLater(stream.id(), stream.stripes());
         }
-        return tier.upload().compose(looked -> tier.reached()).compose(reached -> tier.copyQueue());
+        return tier.upload().compose(checked -> tier.reached()).compose(reached -> tier.copyQueue());
     }
 
     @Override
     public void beginWork(Audits audits) {
         super.beginWork(audits);
-        BackgroundWork work = ground.work();
-        long eraseWithinMs = ground.options().eraseWithinMs();
+        BackgroundWork work = dependencies.work();
+        long eraseWithinMs = dependencies.options().eraseWithinMs();
         work.every(
                 Math.min(BackgroundWork.SELDOM_MS, eraseWithinMs / 4),
                 "old tombstones stay in the tier",
@@ -162,14 +164,14 @@ public final class ClusterStorage extends TieredStorage {
             return Future.succeededFuture();
         });
         work.repeatQuietly(
-                "the ends of streams can't be written", () -> repairRegistry().compose(told -> ends.vouch()));
+                "the ends of streams can't be written", () -> repairRegistry().compose(reported -> ends.vouch()));
     }
 
     // ---- stop
 
     @Override
     public Future<Void> repairRegistry() {
-        return retelling.ifRedisHasLostAll();
+        return registryResync.ifRedisHasLostAll();
     }
 
     @Override
@@ -192,7 +194,8 @@ public final class ClusterStorage extends TieredStorage {
 
     @Override
     public Future<?> leaveMark() {
-        return tier.newStop().leaveMark(ground.ids().handOverText(streams().view()));
+        return tier.newStop()
+                .leaveMark(dependencies.ids().handOverText(streams().view()));
     }
 
     @Override
@@ -251,12 +254,12 @@ public final class ClusterStorage extends TieredStorage {
 
         @Override
         public Future<Void> retell() {
-            return retelling.run();
+            return registryResync.run();
         }
 
         @Override
         public Future<?> pause(long ms) {
-            return ground.vertx().timer(Math.max(1, ms));
+            return dependencies.vertx().timer(Math.max(1, ms));
         }
     }
 }

@@ -59,14 +59,14 @@ public class DiskStorage implements Storage {
 
     private static final long KEPT_BLOCKS_BYTES_MAX = 64 << 20;
 
-    final Dependencies ground;
+    final Dependencies dependencies;
     final YoungQueue young;
     final FoldWorkers fold;
     final ArchiveStreamStore folders;
     final StreamStore store;
 
     /** Null if Redis is external. */
-    private final @Nullable AofScrubber scrubbing;
+    private final @Nullable AofScrubber scrubber;
 
     // Null until attach is called.
     private volatile @Nullable StreamDirectory streams;
@@ -78,28 +78,29 @@ public class DiskStorage implements Storage {
     volatile boolean stopsInOrder;
 
     @SuppressWarnings("this-escape") // the fold and the store call back only after the start
-    public DiskStorage(Dependencies ground) {
-        this.ground = ground;
-        OpenedState found = ground.found();
-        ManagedLiveLog managed = ground.managed();
-        CallerContext callers = CallerContext.of(ground.vertx());
-        young = new YoungQueue(ground);
+    public DiskStorage(Dependencies dependencies) {
+        this.dependencies = dependencies;
+        OpenedState opened = dependencies.opened();
+        ManagedLiveLog managed = dependencies.managed();
+        CallerContext callers = CallerContext.of(dependencies.vertx());
+        young = new YoungQueue(dependencies);
         FoldPorts ports = new FoldPorts(
-                ground.keepers(),
+                dependencies.keepers(),
                 managed,
                 managed,
                 this::archive,
-                ground.pressure(),
+                dependencies.pressure(),
                 stream -> rules().trimmable().of(stream),
                 stream -> rules().prunable().of(stream),
-                ground.clock());
+                dependencies.clock());
         fold = FoldWorkers.over(ports, callers, foldLanes(), trims() / foldLanes());
-        RecordedDeletions admin = new RecordedDeletions(managed, ground.ids());
+        RecordedDeletions admin = new RecordedDeletions(managed, dependencies.ids());
         folders = new ArchiveStreamStore(
-                found.archive(), found.records(), admin, fold, ground.ids()::creating, this::removed);
+                opened.archive(), opened.records(), admin, fold, dependencies.ids()::creating, this::removed);
         store = new StreamStore(young.queue(), folders, admin, fold, this::leftRedis, callers);
-        ChildRedis child = found.live().child();
-        scrubbing = child == null ? null : child.newScrubbing(ground.options().eraseWithinMs());
+        ChildRedis child = opened.live().child();
+        scrubber =
+                child == null ? null : child.newScrubbing(dependencies.options().eraseWithinMs());
     }
 
     /**
@@ -107,7 +108,7 @@ public class DiskStorage implements Storage {
      * may hold some slices, so a small heap has fewer.
      */
     private int foldLanes() {
-        return Math.toIntExact(Math.max(2, Math.min(4, ground.machine().heapBytes() / (128 << 20))));
+        return Math.toIntExact(Math.max(2, Math.min(4, dependencies.machine().heapBytes() / (128 << 20))));
     }
 
     /**
@@ -116,7 +117,10 @@ public class DiskStorage implements Storage {
      */
     private int trims() {
         return (int) Math.min(
-                256, ground.machine().heapBytes() / (8 << 20) / ground.options().shards());
+                256,
+                dependencies.machine().heapBytes()
+                        / (8 << 20)
+                        / dependencies.options().shards());
     }
 
     final StreamDirectory streams() {
@@ -159,7 +163,7 @@ public class DiskStorage implements Storage {
      * layout of the server's own Redis is private.
      */
     StreamKeys.Left leftInRedis(KeeperStream stream) {
-        boolean keepsKeys = ground.found().live().child() == null && !young.idlesWithoutKeys(stream.id());
+        boolean keepsKeys = dependencies.opened().live().child() == null && !young.idlesWithoutKeys(stream.id());
         return keepsKeys && !stream.name().isJournal() ? StreamKeys.Left.KEYS : StreamKeys.Left.NOTHING;
     }
 
@@ -171,13 +175,15 @@ public class DiskStorage implements Storage {
     /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocks. */
     void settleTombstone(StreamId stream, int stripes) {
         young.queue().changes().removeWithFolder(stream);
-        ground.found().records().remove(stream);
+        dependencies.opened().records().remove(stream);
     }
 
     /** Runs the folds of a stop. True if they have left nothing. */
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
         // Events of closed streams can wait in Redis only if their loss would be noticed.
-        return ground.ids().mayLackAcknowledgements() ? last.ofAllStreams(timeoutMs) : last.ofOpenStreams(timeoutMs);
+        return dependencies.ids().mayLackAcknowledgements()
+                ? last.ofAllStreams(timeoutMs)
+                : last.ofOpenStreams(timeoutMs);
     }
 
     // ---- ports
@@ -228,20 +234,21 @@ public class DiskStorage implements Storage {
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
         this.streams = streams;
         this.retention = retention;
-        StreamRecords.Listing listing = ground.found().listing();
-        listing.absent().forEach(ground.found().archive()::markAbsent);
+        StreamRecords.Listing listing = dependencies.opened().listing();
+        listing.absent().forEach(dependencies.opened().archive()::markAbsent);
         Stream.concat(listing.streams().stream(), listing.absent().stream())
                 .map(catalog::entryFor)
                 .forEach(entry -> {
                     folders.found(entry);
                     streams.found(entry);
                 });
-        young.addTo(streams, new StreamKeys(ground.liveLog(), this::beforeRest, this::leftInRedis), new ForQueue());
+        young.addTo(
+                streams, new StreamKeys(dependencies.liveLog(), this::beforeRest, this::leftInRedis), new ForQueue());
     }
 
     @Override
     public Future<Void> deploy(Consumer<String> deployed) {
-        return fold.deploy(ground.vertx(), deployed);
+        return fold.deploy(dependencies.vertx(), deployed);
     }
 
     @Override
@@ -251,18 +258,18 @@ public class DiskStorage implements Storage {
 
     @Override
     public void beginWork(Audits audits) {
-        BackgroundWork work = ground.work();
-        OpenedState found = ground.found();
+        BackgroundWork work = dependencies.work();
+        OpenedState opened = dependencies.opened();
         work.every(AUDIT_BEAT_MS, "streams can't be audited", audits::tick);
         work.every(
-                ground.options().keeperLimits().idleMs(),
+                dependencies.options().keeperLimits().idleMs(),
                 "the files of unused streams can't be closed",
                 () -> work.onWorker(this::closeUnused));
-        new ArchiveSurvey(ground, store, fold, retention()).begin(streams());
-        if (scrubbing != null) {
-            work.every(BackgroundWork.OFTEN_MS, "deleted streams can't be removed from Redis's files", scrubbing::poll);
+        new ArchiveSurvey(dependencies, store, fold, retention()).begin(streams());
+        if (scrubber != null) {
+            work.every(BackgroundWork.OFTEN_MS, "deleted streams can't be removed from Redis's files", scrubber::poll);
         }
-        for (StreamRecord deleted : found.listing().unfinished()) {
+        for (StreamRecord deleted : opened.listing().unfinished()) {
             store.finish(deleted)
                     .onFailure(failure ->
                             LOG.error("the removal of {} isn't finished: {}", deleted.id(), failure.getMessage()));
@@ -271,18 +278,19 @@ public class DiskStorage implements Storage {
         work.every(
                 BackgroundWork.SELDOM_MS,
                 "the groups of deleted streams can't be removed",
-                () -> work.awaited(journals.deleteStrays(found.listing()::isUnreadable)));
-        found.listing().forgetStreams();
+                () -> work.awaited(journals.deleteStrays(opened.listing()::isUnreadable)));
+        opened.listing().forgetStreams();
         young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
     }
 
     private void closeUnused() {
-        Archive archives = ground.found().archive();
+        Archive archives = dependencies.opened().archive();
         archives.closeUnused();
         young.queue()
-                .keepBlocks(Math.min(KEPT_BLOCKS_BYTES_MAX, ground.machine().heapBytes() / KEPT_BLOCKS_PART)
-                        / ground.options().shards());
+                .keepBlocks(
+                        Math.min(KEPT_BLOCKS_BYTES_MAX, dependencies.machine().heapBytes() / KEPT_BLOCKS_PART)
+                                / dependencies.options().shards());
         if (young.queue().exists()) {
             archives.forgetClosed(stream -> young.queue().catalog().has(stream)
                     && !streams().isAwake(stream.name())
@@ -321,19 +329,19 @@ public class DiskStorage implements Storage {
     }
 
     @Override
-    public ErasureTargets newPlaces() {
-        return new ShardErasureTargets(this, ground, store, scrubbing);
+    public ErasureTargets newTargets() {
+        return new ShardErasureTargets(this, dependencies, store, scrubber);
     }
 
     private void removed(StreamId stream, int stripes) {
         leftRedis();
-        ground.ids().removed(stream, stripes);
+        dependencies.ids().removed(stream, stripes);
         settleTombstone(stream, stripes);
     }
 
     private void leftRedis() {
-        if (scrubbing != null) {
-            scrubbing.deleted();
+        if (scrubber != null) {
+            scrubber.deleted();
         }
     }
 
@@ -392,7 +400,8 @@ public class DiskStorage implements Storage {
             if (stream.name().isJournal() || (!isDirect && young.idlesWithoutKeys(id))) {
                 return true;
             }
-            return ground.options().measured().stream().noneMatch(stream.name().value()::startsWith)
+            return dependencies.options().measured().stream()
+                            .noneMatch(stream.name().value()::startsWith)
                     && (fold.status(stream).firstLive().equals(Position.ZERO)
                             || young.idle().isCrowded());
         }
@@ -405,9 +414,10 @@ public class DiskStorage implements Storage {
         @Override
         public Future<Void> prepare(LiveStream stream, Position lostThrough) {
             // Nothing may be written to the shared queue after the last upload of a stop.
-            return ground.work().isStopping()
+            return dependencies.work().isStopping()
                     ? Future.failedFuture("the shard stops")
-                    : ground.work()
+                    : dependencies
+                            .work()
                             .awaited(store.prepareIdle(stream.id(), lostThrough))
                             .mapEmpty();
         }
@@ -437,22 +447,22 @@ public class DiskStorage implements Storage {
 
     @Override
     public Future<?> foldRemaining(long timeoutMs) {
-        LastFold last = new LastFold(ground, streams().view(), fold, store);
+        LastFold last = new LastFold(dependencies, streams().view(), fold, store);
         return last.quiet()
                 .compose(quiet -> foldLast(last, timeoutMs))
                 // In a Redis that has gone back, closed streams only seem to have nothing left.
                 .compose(all -> all
-                        ? ground.ids().isRedisOlder().map(older -> !older).otherwise(false)
+                        ? dependencies.ids().isRedisOlder().map(older -> !older).otherwise(false)
                         : Future.succeededFuture(false))
                 .onSuccess(all -> stopsInOrder = all && hasRun);
     }
 
     @Override
     public Future<?> close() {
-        return ground.vertx().executeBlocking(Executors.callable(() -> {
-            ground.found().archive().end();
+        return dependencies.vertx().executeBlocking(Executors.callable(() -> {
+            dependencies.opened().archive().end();
             if (stopsInOrder) {
-                ground.ids().writeStop(streams().view());
+                dependencies.ids().writeStop(streams().view());
             }
         }));
     }

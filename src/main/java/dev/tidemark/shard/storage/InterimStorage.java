@@ -39,33 +39,34 @@ public final class InterimStorage implements Storage {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
     private static final long HAND_OVER_MS = 1_000;
 
-    private final Dependencies ground;
+    private final Dependencies dependencies;
     private final Interim interim;
     private final TierWait wait;
     private final RedisRecords records;
-    private final RegistryResync retelling;
+    private final RegistryResync registryResync;
 
     /** Null until {@link #attach}. */
     private volatile @Nullable StreamDirectory streams;
 
-    public InterimStorage(Dependencies ground, Interim interim) {
-        this.ground = ground;
+    public InterimStorage(Dependencies dependencies, Interim interim) {
+        this.dependencies = dependencies;
         this.interim = interim;
-        wait = new TierWait(ground.vertx());
+        wait = new TierWait(dependencies.vertx());
         Supplier<StreamDirectory> attached = () -> Objects.requireNonNull(streams);
         // The next owner finds the tombstones in Redis, and removes their streams from the tier.
         records = new RedisRecords(
-                ground,
+                dependencies,
                 interim,
                 attached,
                 (record, removal) -> removal,
-                stream -> ground.liveLog()
+                stream -> dependencies
+                        .liveLog()
                         .tombstones()
                         .map(all -> all.stream()
                                 .anyMatch(text ->
                                         text.contains(stream.generation().toString()))));
         interim.table.tombstones().forEach(records::inherit);
-        retelling = new RegistryResync(ground, records, attached);
+        registryResync = new RegistryResync(dependencies, records, attached);
     }
 
     @Override
@@ -117,9 +118,9 @@ public final class InterimStorage implements Storage {
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
         this.streams = streams;
         interim.table.awake().forEach(record -> streams.found(catalog.entryFor(record)));
-        StreamKeys keys =
-                new StreamKeys(ground.liveLog(), stream -> Future.succeededFuture(), stream -> StreamKeys.Left.ENTRIES);
-        var unused = IdleStreams.of(streams, interim.table, keys, ground.ids().ids);
+        StreamKeys keys = new StreamKeys(
+                dependencies.liveLog(), stream -> Future.succeededFuture(), stream -> StreamKeys.Left.ENTRIES);
+        var unused = IdleStreams.of(streams, interim.table, keys, dependencies.ids().ids);
     }
 
     @Override
@@ -135,7 +136,7 @@ public final class InterimStorage implements Storage {
 
     @Override
     public void beginWork(Audits audits) {
-        ground.work().repeatQuietly("the records of streams can't be written", retelling::ifRedisHasChanged);
+        dependencies.work().repeatQuietly("the records of streams can't be written", registryResync::ifRedisHasChanged);
     }
 
     @Override
@@ -145,7 +146,7 @@ public final class InterimStorage implements Storage {
 
     @Override
     public Future<Position> awaitAllDurable(LiveStream stream) {
-        return ground.keepers().seal(stream).compose(frontier -> needsTier(stream));
+        return dependencies.keepers().seal(stream).compose(frontier -> needsTier(stream));
     }
 
     @Override
@@ -155,7 +156,7 @@ public final class InterimStorage implements Storage {
 
     @Override
     public Future<Void> beforeHandOver() {
-        return retelling.ifRedisHasChanged().timeout(HAND_OVER_MS, TimeUnit.MILLISECONDS);
+        return registryResync.ifRedisHasChanged().timeout(HAND_OVER_MS, TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -182,7 +183,7 @@ public final class InterimStorage implements Storage {
         }
 
         @Override
-        public Future<Void> keyState(LiveStream stream, AdoptedKeyState note) {
+        public Future<Void> keyState(LiveStream stream, AdoptedKeyState keyState) {
             return needsTier(stream);
         }
 

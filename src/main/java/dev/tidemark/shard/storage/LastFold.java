@@ -43,7 +43,7 @@ public final class LastFold {
 
     private final Vertx vertx;
     private final Clock clock;
-    private final OpenedState found;
+    private final OpenedState opened;
     private final Collection<KeeperStream> streams;
     private final KeeperGroup keepers;
     private final FoldWorkers fold;
@@ -54,12 +54,12 @@ public final class LastFold {
     private final Set<String> unchecked = new ConcurrentSkipListSet<>();
 
     /** @param streams a live view */
-    LastFold(Storage.Dependencies ground, Collection<KeeperStream> streams, FoldWorkers fold, StreamStore store) {
-        vertx = ground.vertx();
-        clock = ground.clock();
-        found = ground.found();
-        keepers = ground.keepers();
-        ids = ground.ids();
+    LastFold(Storage.Dependencies dependencies, Collection<KeeperStream> streams, FoldWorkers fold, StreamStore store) {
+        vertx = dependencies.vertx();
+        clock = dependencies.clock();
+        opened = dependencies.opened();
+        keepers = dependencies.keepers();
+        ids = dependencies.ids();
         this.streams = streams;
         this.fold = fold;
         this.store = store;
@@ -107,7 +107,7 @@ public final class LastFold {
                     if (failure instanceof TimeoutException) {
                         LOG.warn("shutdown_timeout is over: what isn't folded is still in Redis");
                     }
-                    unfolded().forEach(this::tell);
+                    unfolded().forEach(this::report);
                     TierStop.name("not opened, so that events may be only in Redis", List.copyOf(unchecked));
                     return false;
                 });
@@ -134,7 +134,7 @@ public final class LastFold {
     }
 
     private Future<?> foldIfLeft(LiveStream stream) {
-        return found.live()
+        return opened.live()
                 .liveLog()
                 .state(stream.id(), stream.stripes())
                 .compose(live ->
@@ -181,7 +181,7 @@ public final class LastFold {
                 .onFailure(failure -> LOG.warn("stream {} can't be folded: {}", stream.name(), failure.getMessage()));
     }
 
-    private void tell(LiveStream stream) {
+    private void report(LiveStream stream) {
         FoldStatus status = fold.status(stream);
         LOG.warn(
                 "stream {}: {} events above its watermark {} are only in Redis",

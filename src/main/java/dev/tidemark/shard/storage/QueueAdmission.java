@@ -19,7 +19,7 @@ import org.slf4j.event.Level;
 final class QueueAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(QueueAdmission.class);
 
-    private final Storage.Dependencies ground;
+    private final Storage.Dependencies dependencies;
     private final SharedQueue queue;
     private final StreamDirectory streams;
     private final Context context;
@@ -28,14 +28,14 @@ final class QueueAdmission {
 
     private final AtomicBoolean isAsked = new AtomicBoolean();
     /** True once a refusal was logged. */
-    private boolean told;
+    private boolean reported;
 
-    QueueAdmission(Storage.Dependencies ground, StreamDirectory streams, Runnable begun) {
-        this.ground = ground;
+    QueueAdmission(Storage.Dependencies dependencies, StreamDirectory streams, Runnable begun) {
+        this.dependencies = dependencies;
         this.streams = streams;
         this.begun = begun;
-        queue = ground.found().young().queue();
-        context = ground.vertx().getOrCreateContext();
+        queue = dependencies.opened().young().queue();
+        context = dependencies.vertx().getOrCreateContext();
     }
 
     void start() {
@@ -51,26 +51,27 @@ final class QueueAdmission {
     }
 
     private boolean isDue() {
-        int many = ground.machine().fleetStreams() / ground.options().shards();
+        int many =
+                dependencies.machine().fleetStreams() / dependencies.options().shards();
         return queue.exists() || streams.count() >= many;
     }
 
     private void attempt() {
-        if (ground.work().isStopping()) {
+        if (dependencies.work().isStopping()) {
             return;
         }
         admit().compose(admitted -> beginPieces()).onFailure(failure -> {
-            LOG.atLevel(told ? Level.DEBUG : Level.INFO)
+            LOG.atLevel(reported ? Level.DEBUG : Level.INFO)
                     .log("the shared queue waits for its format: {}", failure.getMessage());
-            told = true;
-            ground.vertx().setTimer(BackgroundWork.SELDOM_MS, timer -> attempt());
+            reported = true;
+            dependencies.vertx().setTimer(BackgroundWork.SELDOM_MS, timer -> attempt());
         });
     }
 
     private Future<?> admit() {
         return queue.isAdmitted() || !queue.exists()
                 ? Future.succeededFuture()
-                : ground.formats().begin(StoredFormat.SHARED_QUEUE).onSuccess(marked -> queue.admit(true));
+                : dependencies.formats().begin(StoredFormat.SHARED_QUEUE).onSuccess(marked -> queue.admit(true));
     }
 
     private Future<?> beginPieces() {
@@ -78,12 +79,16 @@ final class QueueAdmission {
             return Future.succeededFuture();
         }
         SharedFiles files = new SharedFiles(
-                ground.found().data(), ground.found().records(), ground.found().archive());
-        return ground.formats()
+                dependencies.opened().data(),
+                dependencies.opened().records(),
+                dependencies.opened().archive());
+        return dependencies
+                .formats()
                 .begin(StoredFormat.PIECES)
-                .compose(marked -> ground.work()
-                        .onWorker(() ->
-                                files.beginPieces(queue, ground.found().young().own())))
+                .compose(marked -> dependencies
+                        .work()
+                        .onWorker(() -> files.beginPieces(
+                                queue, dependencies.opened().young().own())))
                 .onSuccess(written -> {
                     LOG.info("small folds share one queue from now on (archive.young_bytes)");
                     begun.run();

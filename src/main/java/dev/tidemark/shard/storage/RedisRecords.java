@@ -40,14 +40,14 @@ final class RedisRecords implements RecordStore {
 
     /** @param afterRemoval adds the tier's part to the removal of a stream from this node */
     RedisRecords(
-            Storage.Dependencies ground,
+            Storage.Dependencies dependencies,
             RecordStore local,
             Supplier<StreamDirectory> streams,
             BiFunction<StreamRecord, Future<Void>, Future<Void>> afterRemoval,
             Function<StreamId, Future<Boolean>> isLeavingTier) {
         this.isLeavingTier = isLeavingTier;
-        vertx = ground.vertx();
-        liveLog = ground.liveLog();
+        vertx = dependencies.vertx();
+        liveLog = dependencies.liveLog();
         this.local = local;
         this.streams = streams;
         this.afterRemoval = afterRemoval;

@@ -28,12 +28,12 @@ final class RegistryResync {
     private final Supplier<StreamDirectory> streams;
 
     /** The run of Redis to which everything has been written; see {@link dev.tidemark.livelog.StoredEnds#runIds}. */
-    private volatile String told = "";
+    private volatile String reported = "";
 
-    RegistryResync(Storage.Dependencies ground, RedisRecords records, Supplier<StreamDirectory> streams) {
-        vertx = ground.vertx();
-        ids = ground.ids();
-        liveLog = ground.liveLog();
+    RegistryResync(Storage.Dependencies dependencies, RedisRecords records, Supplier<StreamDirectory> streams) {
+        vertx = dependencies.vertx();
+        ids = dependencies.ids();
+        liveLog = dependencies.liveLog();
         this.records = records;
         this.streams = streams;
     }
@@ -42,8 +42,9 @@ final class RegistryResync {
     Future<Void> ifRedisHasChanged() {
         return ifRedisHasLostAll()
                 .compose(whole -> liveLog.ends().runIds())
-                .compose(history ->
-                        history.equals(told) ? Future.succeededFuture() : run().onSuccess(done -> told = history));
+                .compose(history -> history.equals(reported)
+                        ? Future.succeededFuture()
+                        : run().onSuccess(done -> reported = history));
     }
 
     /**
@@ -74,7 +75,7 @@ final class RegistryResync {
 
     private List<KeeperStream> differing(Map<String, String> registered) {
         return streams.get().view().stream()
-                .filter(stream -> !stream.idling().isUnopened()
+                .filter(stream -> !stream.idleState().isUnopened()
                         && !RecordText.description(stream.record())
                                 .equals(registered.get(stream.name().value())))
                 .toList();

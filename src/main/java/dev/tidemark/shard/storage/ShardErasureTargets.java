@@ -29,22 +29,22 @@ final class ShardErasureTargets implements ErasureTargets {
     private final Storage storage;
     private final StreamStore store;
     private final SharedQueue queue;
-    private final Storage.Dependencies ground;
-    private final @Nullable AofScrubber scrubbing;
+    private final Storage.Dependencies dependencies;
+    private final @Nullable AofScrubber scrubber;
     /** Sweeps one folder at a time, because each rewritten file needs space. */
     private final KeyedSerializer<Boolean> folders;
     /** Sweeps one stream's segments at a time, so that uploads can run in between. */
     private final KeyedSerializer<Boolean> segments;
 
     ShardErasureTargets(
-            Storage storage, Storage.Dependencies ground, StreamStore store, @Nullable AofScrubber scrubbing) {
+            Storage storage, Storage.Dependencies dependencies, StreamStore store, @Nullable AofScrubber scrubber) {
         this.storage = storage;
-        this.scrubbing = scrubbing;
-        this.ground = ground;
+        this.scrubber = scrubber;
+        this.dependencies = dependencies;
         this.store = store;
-        queue = ground.found().young().queue();
-        folders = new KeyedSerializer<>(CallerContext.of(ground.vertx()));
-        segments = new KeyedSerializer<>(CallerContext.of(ground.vertx()));
+        queue = dependencies.opened().young().queue();
+        folders = new KeyedSerializer<>(CallerContext.of(dependencies.vertx()));
+        segments = new KeyedSerializer<>(CallerContext.of(dependencies.vertx()));
     }
 
     private Future<?> inTier(Function<TierSync, Future<?>> call) {
@@ -80,7 +80,7 @@ final class ShardErasureTargets implements ErasureTargets {
 
     @Override
     public Future<?> rewriteRedisFile() {
-        BooleanSupplier scrubbed = scrubbing == null ? () -> true : scrubbing.erased();
+        BooleanSupplier scrubbed = scrubber == null ? () -> true : scrubber.erased();
         return until("Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean()));
     }
 
@@ -103,7 +103,8 @@ final class ShardErasureTargets implements ErasureTargets {
     public Future<?> sweepQueue() {
         return !queue.exists()
                 ? Future.succeededFuture()
-                : ground.work()
+                : dependencies
+                        .work()
                         .onWorker(queue.upkeep()::sweep)
                         .compose(asked -> until(
                                 "the shared queue isn't compacted",
@@ -114,18 +115,18 @@ final class ShardErasureTargets implements ErasureTargets {
 
     private Future<Void> until(String otherwise, Supplier<Future<Boolean>> holds) {
         Promise<Void> done = Promise.promise();
-        look(otherwise, holds, Math.max(WAIT_MS_MIN, ground.options().eraseWithinMs() / 8), done);
+        check(otherwise, holds, Math.max(WAIT_MS_MIN, dependencies.options().eraseWithinMs() / 8), done);
         return done.future();
     }
 
-    private void look(String otherwise, Supplier<Future<Boolean>> holds, long leftMs, Promise<Void> done) {
+    private void check(String otherwise, Supplier<Future<Boolean>> holds, long leftMs, Promise<Void> done) {
         holds.get().otherwise(false).onSuccess(does -> {
             if (does) {
                 done.complete();
-            } else if (leftMs <= 0 || ground.work().isStopping()) {
+            } else if (leftMs <= 0 || dependencies.work().isStopping()) {
                 done.fail(otherwise);
             } else {
-                ground.vertx().setTimer(LOOK_MS, timer -> look(otherwise, holds, leftMs - LOOK_MS, done));
+                dependencies.vertx().setTimer(LOOK_MS, timer -> check(otherwise, holds, leftMs - LOOK_MS, done));
             }
         });
     }
@@ -168,7 +169,7 @@ final class ShardErasureTargets implements ErasureTargets {
     private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
         if (next == FolderSweep.Next.CLOSE) {
             done.complete();
-        } else if (ground.work().isStopping()) {
+        } else if (dependencies.work().isStopping()) {
             done.fail("the server is stopping");
         } else {
             (next == FolderSweep.Next.SWAP ? store.betweenFolds(stream, sweep::swap) : onWorker(sweep::step))
@@ -177,8 +178,8 @@ final class ShardErasureTargets implements ErasureTargets {
     }
 
     private <T> Future<T> onWorker(Callable<T> work) {
-        Future<T> run = ground.vertx().executeBlocking(work, false);
-        var unused = ground.work().awaited(run);
+        Future<T> run = dependencies.vertx().executeBlocking(work, false);
+        var unused = dependencies.work().awaited(run);
         return run;
     }
 }

@@ -60,7 +60,7 @@ public interface Storage extends FinalStop {
     record Dependencies(
             Machine machine,
             ShardOptions options,
-            OpenedState found,
+            OpenedState opened,
             FormatGate formats,
             ShardIds ids,
             KeeperGroup keepers,
@@ -78,7 +78,7 @@ public interface Storage extends FinalStop {
         }
 
         LiveLog liveLog() {
-            return found.live().liveLog();
+            return opened.live().liveLog();
         }
     }
 
@@ -159,7 +159,7 @@ public interface Storage extends FinalStop {
     }
 
     /** The locations from which erased events must be swept. Null for an interim owner, which erases nothing. */
-    default @Nullable ErasureTargets newPlaces() {
+    default @Nullable ErasureTargets newTargets() {
         return null;
     }
 

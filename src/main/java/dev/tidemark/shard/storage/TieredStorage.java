@@ -60,24 +60,24 @@ public class TieredStorage extends DiskStorage {
     /** Young streams whose trims wait for the next upload of the shared queue. Guarded by itself. */
     private final Set<KeeperStream> uncopied = new LinkedHashSet<>();
 
-    public TieredStorage(Dependencies ground) {
-        super(ground);
-        TierSync.Options options = Objects.requireNonNull(ground.options().tier());
-        ObjectStore store = ground.machine().store(options.url());
+    public TieredStorage(Dependencies dependencies) {
+        super(dependencies);
+        TierSync.Options options = Objects.requireNonNull(dependencies.options().tier());
+        ObjectStore store = dependencies.machine().store(options.url());
         tier = new TierSync(
-                ground.vertx(),
+                dependencies.vertx(),
                 options,
                 store,
-                ground.found().data(),
-                ground.found().tierOwner(),
-                ground.options().shards(),
+                dependencies.opened().data(),
+                dependencies.opened().tierOwner(),
+                dependencies.options().shards(),
                 new ForUploads(),
-                ground.clock());
+                dependencies.clock());
         stop = tier.newStop();
-        ground.found().young().own().stream()
+        dependencies.opened().young().own().stream()
                 .findFirst()
-                .ifPresent(
-                        queue -> young.queue().inTier().copiedTo(new UploadedQueue(store, queue.id(), ground.clock())));
+                .ifPresent(queue ->
+                        young.queue().inTier().copiedTo(new UploadedQueue(store, queue.id(), dependencies.clock())));
         rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.removableLocally(), options.localMaxAgeMs());
     }
 
@@ -99,7 +99,7 @@ public class TieredStorage extends DiskStorage {
     public void attach(Catalog catalog, StreamDirectory streams, RetentionVerticle retention) {
         super.attach(catalog, streams, retention);
         StreamVisits ofUploads =
-                new StreamVisits(streams.view(), ground.machine().visitsMax());
+                new StreamVisits(streams.view(), dependencies.machine().visitsMax());
         visits = ofUploads;
         streams.watchStorage(ofUploads::changed);
         streams.watchStorage(stream -> {
@@ -108,7 +108,7 @@ public class TieredStorage extends DiskStorage {
             }
         });
         if (young.isPossible()
-                && Objects.requireNonNull(ground.options().tier()).required()) {
+                && Objects.requireNonNull(dependencies.options().tier()).required()) {
             streams.watchStorage(this::awaitCopy);
         }
     }
@@ -211,12 +211,12 @@ public class TieredStorage extends DiskStorage {
     @Override
     public Future<?> firstListing() {
         tier.tryStoreWithBeats();
-        return Future.any(tier.upload(), ground.vertx().timer(FIRST_LOOK_MS));
+        return Future.any(tier.upload(), dependencies.vertx().timer(FIRST_LOOK_MS));
     }
 
     @Override
     public void beginWork(Audits audits) {
-        BackgroundWork work = ground.work();
+        BackgroundWork work = dependencies.work();
         work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(tier.beat()));
         super.beginWork(audits);
     }
@@ -231,14 +231,14 @@ public class TieredStorage extends DiskStorage {
         Future<Boolean> folded = last.ofAllStreams(timeoutMs);
         // Wait for moves, idling and compactions in progress: they still write, and the marker of a clean stop needs
         // that in the tier.
-        Future<?> written = folded.transform(ended -> ground.work().ended());
+        Future<?> written = folded.transform(ended -> dependencies.work().ended());
         return stop.copyRest(written, timeoutMs).transform(copied -> folded);
     }
 
     @Override
     public Future<?> close() {
         return super.close()
-                .compose(written -> stop.leaveMark(ground.found().data().reservation()));
+                .compose(written -> stop.leaveMark(dependencies.opened().data().reservation()));
     }
 
     @Override
@@ -259,7 +259,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public void pruned(StreamId stream, long bytes) {
-            ground.removals().add(RemovalLog.Kind.PRUNED_IN_TIER, stream.name(), bytes);
+            dependencies.removals().add(RemovalLog.Kind.PRUNED_IN_TIER, stream.name(), bytes);
         }
 
         @Override
@@ -298,7 +298,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public boolean isPruned(StreamId folder) {
-            Path path = Archive.folderOf(ground.found().data().archive(), folder);
+            Path path = Archive.folderOf(dependencies.opened().data().archive(), folder);
             return !Pruning.readMarker(path).last.equals(Position.ZERO);
         }
 
@@ -324,7 +324,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public long earlierIdsBelowMs() {
-            return ground.ids().ids.startMs();
+            return dependencies.ids().ids.startMs();
         }
 
         @Override
@@ -346,33 +346,35 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public Future<Void> forget(StreamId stream, int stripes) {
-            return ground.liveLog()
+            return dependencies
+                    .liveLog()
                     .delete(stream, stripes)
                     .compose(gone -> Future.fromCompletionStage(
                             young.queue().changes().remove(stream),
-                            ground.vertx().getOrCreateContext()))
+                            dependencies.vertx().getOrCreateContext()))
                     .compose(removed -> dropTombstone(stream));
         }
 
         @Override
         public boolean redisIsShort() {
-            return ground.pressure().isOn() || ground.liveLog().replicas().areMissing();
+            return dependencies.pressure().isOn()
+                    || dependencies.liveLog().replicas().areMissing();
         }
 
         @Override
         public boolean isDiskFailing() {
-            return !ground.disk().failure().isEmpty();
+            return !dependencies.disk().failure().isEmpty();
         }
 
         @Override
         public boolean wasAllFolded() {
-            return ground.ids().ids.isAllFolded();
+            return dependencies.ids().ids.isAllFolded();
         }
 
         @Override
         public boolean hasAllAcknowledged(LiveStream stream) {
             return LastFold.hasAll(
-                    stream, archive(stream.id()).count(), ground.ids().ids.acknowledged());
+                    stream, archive(stream.id()).count(), dependencies.ids().ids.acknowledged());
         }
     }
 }

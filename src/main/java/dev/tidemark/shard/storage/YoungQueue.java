@@ -63,8 +63,8 @@ final class YoungQueue {
      */
     private static final int MOVES_AT_ONCE = 2;
 
-    private final Storage.Dependencies ground;
-    private final OpenedState found;
+    private final Storage.Dependencies dependencies;
+    private final OpenedState opened;
     private final SharedQueue queue;
     private final LiveLog liveLog;
     /** Null if there will be no queue. */
@@ -76,13 +76,14 @@ final class YoungQueue {
     /** Jobs that start once the queue exists; a small server never gets one. On the shard's context. */
     private final List<Runnable> withQueue = new ArrayList<>();
 
-    YoungQueue(Storage.Dependencies ground) {
-        this.ground = ground;
-        found = ground.found();
-        queue = found.young().queue();
-        liveLog = found.live().liveLog();
-        queueId = found.young().own().stream().map(StreamRecord::id).findFirst().orElse(null);
-        isRegistered = queueId != null && found.young().registered().contains(queueId.generation());
+    YoungQueue(Storage.Dependencies dependencies) {
+        this.dependencies = dependencies;
+        opened = dependencies.opened();
+        queue = opened.young().queue();
+        liveLog = opened.live().liveLog();
+        queueId =
+                opened.young().own().stream().map(StreamRecord::id).findFirst().orElse(null);
+        isRegistered = queueId != null && opened.young().registered().contains(queueId.generation());
     }
 
     SharedQueue queue() {
@@ -121,21 +122,21 @@ final class YoungQueue {
         if (!isPossible()) {
             return;
         }
-        ShardIds ids = ground.ids();
-        TierSync.Options tier = ground.options().tier();
+        ShardIds ids = dependencies.ids();
+        TierSync.Options tier = dependencies.options().tier();
         IdleStreams all = IdleStreams.of(directory, queue.catalog(), keys, ids.ids);
         all.leaveDiskAfter(tier == null ? Units.NONE : tier.localMaxAgeMs());
-        all.setFileBytes(ground.options().fileBytes());
+        all.setFileBytes(dependencies.options().fileBytes());
         idle = all;
         if (queue.exists()) {
             LOG.info("streams in the shared queue: {}", all.count());
         }
-        Set<Generation> registered = found.young().registered();
+        Set<Generation> registered = opened.young().registered();
         for (StreamRecord stream :
                 queue.catalog().streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
             all.foundAwake(stream.id().name(), registered.contains(stream.id().generation()));
         }
-        ground.options().measured().forEach(this::wakeAll);
+        dependencies.options().measured().forEach(this::wakeAll);
         queue.host(host);
     }
 
@@ -161,11 +162,11 @@ final class YoungQueue {
         withQueue(() -> {
             IdleRound rests = new IdleRound(
                     idle(),
-                    ground.keepers(),
+                    dependencies.keepers(),
                     archives,
-                    ground.options().keeperLimits().idleMs(),
+                    dependencies.options().keeperLimits().idleMs(),
                     loop,
-                    ground.clock());
+                    dependencies.clock());
             round = rests;
             idle().watch(rests::changed);
             idle().watch(lives::changed);
@@ -201,7 +202,7 @@ final class YoungQueue {
             gatherFolds(retention);
             repeat(streams, store, prunable);
         });
-        new QueueAdmission(ground, streams, () -> {
+        new QueueAdmission(dependencies, streams, () -> {
                     withQueue.forEach(Runnable::run);
                     withQueue.clear();
                     registerNew(streams);
@@ -222,20 +223,21 @@ final class YoungQueue {
     }
 
     private void gatherFolds(RetentionVerticle retention) {
-        long roundMs = Math.max(1, Math.min(ROUND_MS_MAX, ground.options().foldMaxLagMs() / ROUND_PART));
-        Context context = ground.vertx().getOrCreateContext();
+        long roundMs = Math.max(1, Math.min(ROUND_MS_MAX, dependencies.options().foldMaxLagMs() / ROUND_PART));
+        Context context = dependencies.vertx().getOrCreateContext();
         retention.foldEarlierBy(roundMs);
         queue.pauseRounds(write ->
-                context.runOnContext(there -> ground.vertx().setTimer(roundMs, timer -> write.run())));
+                context.runOnContext(there -> dependencies.vertx().setTimer(roundMs, timer -> write.run())));
     }
 
     private void repeat(StreamDirectory streams, StreamStore store, SafeMark prunable) {
-        BackgroundWork work = ground.work();
+        BackgroundWork work = dependencies.work();
         work.onWorker(this::planAll).onFailure(failure -> LOG.error("the times of idle streams aren't known", failure));
         work.every(
                 BEAT_MS,
                 "the shared queue can't be tended",
-                () -> work.untilDone(() -> runUpkeep(prunable, ground.disk().spareBytes())));
+                () -> work.untilDone(
+                        () -> runUpkeep(prunable, dependencies.disk().spareBytes())));
         work.every(BEAT_MS, "the shared queue can't be named in Redis", this::register);
         work.every(
                 BackgroundWork.OFTEN_MS,
@@ -248,14 +250,14 @@ final class YoungQueue {
                 return done.future();
             });
         }
-        Callable<?> looking = () -> {
-            look();
+        Callable<?> checking = () -> {
+            check();
             return queue;
         };
         work.every(
                 BackgroundWork.SELDOM_MS,
                 "the shared queue can't be looked at",
-                () -> work.awaited(ground.vertx().executeBlocking(looking, false)));
+                () -> work.awaited(dependencies.vertx().executeBlocking(checking, false)));
     }
 
     /**
@@ -263,13 +265,14 @@ final class YoungQueue {
      * the move again.
      */
     private void moveNext(StreamDirectory streams, StreamStore store, Promise<Void> done) {
-        StreamId next = ground.work().isStopping() ? null : queue.moves().takeDue();
+        StreamId next = dependencies.work().isStopping() ? null : queue.moves().takeDue();
         if (next == null) {
             done.complete();
             return;
         }
-        Context context = ground.vertx().getOrCreateContext();
-        ground.work()
+        Context context = dependencies.vertx().getOrCreateContext();
+        dependencies
+                .work()
                 .awaited(streams.whileOpen(next, () -> store.tend(next)))
                 .onComplete(moved -> context.runOnContext(there -> {
                     if (moved.succeeded() || Problem.isNotFound(moved.cause())) {
@@ -285,8 +288,8 @@ final class YoungQueue {
      * data. So the entry is written only after the reservation, which has stored any loss that this start suspects.
      */
     private Future<?> register() {
-        StreamRecord own = found.young().own().get(0);
-        return isRegistered || ground.ids().ids.limitMs() <= 0
+        StreamRecord own = opened.young().own().get(0);
+        return isRegistered || dependencies.ids().ids.limitMs() <= 0
                 ? Future.succeededFuture()
                 : liveLog.register(own.id(), RecordText.description(own))
                         .onSuccess(named -> isRegistered = true)
@@ -309,24 +312,24 @@ final class YoungQueue {
     }
 
     private void noteLoss() {
-        StreamRecord own = found.young().own().get(0);
+        StreamRecord own = opened.young().own().get(0);
         try {
-            SharedFiles.writeLossMarker(found.archive().stream(own).path());
-            var unused = found.archive().quickCheck(own);
+            SharedFiles.writeLossMarker(opened.archive().stream(own).path());
+            var unused = opened.archive().quickCheck(own);
         } catch (IOException e) {
             LOG.error("the shared queue has lost events, and that can't be noted for health: {}", e.getMessage());
         }
     }
 
     /** Checks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
-    private void look() throws IOException {
-        for (StreamRecord own : found.young().own()) {
+    private void check() throws IOException {
+        for (StreamRecord own : opened.young().own()) {
             if (!queue.inTier().cut().equals(Position.ZERO)) {
                 SharedFiles.removeAside(
-                        found.archive().stream(own).path(),
+                        opened.archive().stream(own).path(),
                         Objects.requireNonNull(queue.inTier().entries()).earliest());
             }
-            var unused = found.archive().quickCheck(own);
+            var unused = opened.archive().quickCheck(own);
         }
         queue.upkeep().verify();
     }

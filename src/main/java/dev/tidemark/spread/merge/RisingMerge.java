@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * position in each member. The caller fetches the pages. One event loop.
  */
 final class RisingMerge {
-    final List<MemberBuffer> lanes;
+    final List<MemberBuffer> buffers;
     private final Spread spread;
-    private final SpreadPosition place;
+    private final SpreadPosition readerPosition;
 
     /**
      * The highest event or end of a gap that has been delivered. The position stays at or below this one, so that
@@ -31,11 +31,11 @@ final class RisingMerge {
 
     RisingMerge(Spread spread, SpreadPosition start) {
         this.spread = spread;
-        place = start;
-        lanes = IntStream.range(0, spread.members())
+        readerPosition = start;
+        buffers = IntStream.range(0, spread.members())
                 .mapToObj(member -> new MemberBuffer(member, start.in(member)))
                 .toList();
-        lanes.forEach(lane -> newest = Position.max(newest, lane.fetched.position()));
+        buffers.forEach(buffer -> newest = Position.max(newest, buffer.fetched.position()));
     }
 
     /** Events, or gaps; never both, so that their order is clear. */
@@ -47,16 +47,16 @@ final class RisingMerge {
 
     /** Heap of the events in the lanes. */
     long keptBytes() {
-        return lanes.stream().mapToLong(lane -> lane.events.keptBytes()).sum();
+        return buffers.stream().mapToLong(buffer -> buffer.events.keptBytes()).sum();
     }
 
     Cursor cursor() {
-        return place.cursor();
+        return readerPosition.cursor();
     }
 
     /** The position up to which everything has been delivered, in an order that is final. */
     Position position() {
-        return place.position();
+        return readerPosition.position();
     }
 
     /**
@@ -69,14 +69,14 @@ final class RisingMerge {
         ChunkBuilder events = ChunkBuilder.inGivenOrder(spread.generation(), 0, 0);
         List<Gap> gaps = new ArrayList<>();
         while (events.count() < size.events() && events.slabLength() < size.bytes()) {
-            MemberBuffer lane = next(passable);
-            if (lane == null || (lane.gapIsNext() ? !events.isEmpty() : !gaps.isEmpty())) {
+            MemberBuffer buffer = next(passable);
+            if (buffer == null || (buffer.gapIsNext() ? !events.isEmpty() : !gaps.isEmpty())) {
                 break;
             }
-            if (lane.gapIsNext()) {
-                gaps.add(takeGap(lane));
+            if (buffer.gapIsNext()) {
+                gaps.add(takeGap(buffer));
             } else {
-                takeEvent(lane, events);
+                takeEvent(buffer, events);
             }
         }
         movePosition();
@@ -87,65 +87,65 @@ final class RisingMerge {
     private @Nullable MemberBuffer next(@Nullable Predicate<MemberBuffer> passable) {
         MemberBuffer lowest = null;
         Position key = Position.MAX;
-        for (MemberBuffer lane : lanes) {
+        for (MemberBuffer buffer : buffers) {
             // A gap comes before the first event that it may hide.
-            if (!lane.isEmpty() && lane.next().compareTo(key) < (lane.gapIsNext() ? 1 : 0)) {
-                lowest = lane;
-                key = lane.next();
+            if (!buffer.isEmpty() && buffer.next().compareTo(key) < (buffer.gapIsNext() ? 1 : 0)) {
+                lowest = buffer;
+                key = buffer.next();
             }
         }
         Position below = key.previous();
-        for (MemberBuffer lane : lanes) {
+        for (MemberBuffer buffer : buffers) {
             if (lowest != null
-                    && lane.isEmpty()
-                    && lane.through.isBefore(lowest.gapIsNext() ? below : key)
-                    && (passable == null || !passable.test(lane))) {
+                    && buffer.isEmpty()
+                    && buffer.through.isBefore(lowest.gapIsNext() ? below : key)
+                    && (passable == null || !passable.test(buffer))) {
                 return null;
             }
         }
         return lowest;
     }
 
-    private Gap takeGap(MemberBuffer lane) {
-        Gap gap = lane.gaps.remove();
-        boolean isDone = !gap.to().isAfter(lane.fetched.position())
-                && (lane.isEmpty() || lane.next().isAfter(gap.to()));
+    private Gap takeGap(MemberBuffer buffer) {
+        Gap gap = buffer.gaps.remove();
+        boolean isDone = !gap.to().isAfter(buffer.fetched.position())
+                && (buffer.isEmpty() || buffer.next().isAfter(gap.to()));
         if (isDone) {
-            place.advance(lane.member, gap.to());
+            readerPosition.advance(buffer.member, gap.to());
             newest = Position.max(newest, gap.to());
         }
-        return gap.of(lane.member);
+        return gap.of(buffer.member);
     }
 
-    private void takeEvent(MemberBuffer lane, ChunkBuilder to) {
-        Chunk chunk = lane.events.chunk();
-        int i = lane.events.index();
+    private void takeEvent(MemberBuffer buffer, ChunkBuilder to) {
+        Chunk chunk = buffer.events.chunk();
+        int i = buffer.events.index();
         Position id = chunk.position(i);
-        lane.events.advance();
+        buffer.events.advance();
         if (spread.windowed()) {
-            place.advance(lane.member, chunk.cursor(i));
+            readerPosition.advance(buffer.member, chunk.cursor(i));
         } else {
-            place.advance(lane.member, id);
+            readerPosition.advance(buffer.member, id);
         }
         newest = Position.max(newest, id);
         movePosition();
-        to.addForReader(chunk, i, place.cursor().bytes(), id.isAfter(place.position()));
+        to.addForReader(chunk, i, readerPosition.cursor().bytes(), id.isAfter(readerPosition.position()));
     }
 
     private void movePosition() {
         Position given = newest;
-        for (MemberBuffer lane : lanes) {
-            given = Position.min(given, lane.deliveredThrough());
+        for (MemberBuffer buffer : buffers) {
+            given = Position.min(given, buffer.deliveredThrough());
         }
-        place.advance(given);
+        readerPosition.advance(given);
     }
 
     /** The position that the frontiers must reach, so that everything that has been fetched is final. */
     Position wanted() {
         Position wanted = Position.ZERO;
-        for (MemberBuffer lane : lanes) {
+        for (MemberBuffer buffer : buffers) {
             wanted = Position.max(
-                    wanted, lane.isEmpty() ? Position.ZERO : Position.max(lane.next(), lane.fetched.position()));
+                    wanted, buffer.isEmpty() ? Position.ZERO : Position.max(buffer.next(), buffer.fetched.position()));
         }
         return Position.max(wanted, newest);
     }

@@ -72,7 +72,7 @@ public final class SpreadFeed implements Feed {
 
     /** A call of {@link #next} that has no result yet. */
     private static final class Call {
-        final Promise<ReadPage> answer = Promise.promise();
+        final Promise<ReadPage> response = Promise.promise();
         final PageSize size;
         final long waitMs;
         Runnable cancelTimer = () -> {};
@@ -121,14 +121,14 @@ public final class SpreadFeed implements Feed {
         });
         sources.forEach(source -> source.asked = false);
         step();
-        return now.answer.future();
+        return now.response.future();
     }
 
     private Future<Void> start() {
         Future<Cursor> start = after != null
                 ? Future.succeededFuture(after)
                 : stream.memberStates(SILENT_MS)
-                        .map(standing -> new Cursor(stream.spread.generation(), standing.expired()));
+                        .map(states -> new Cursor(stream.spread.generation(), states.expired()));
         return start.map(cursor -> {
             merge = new RisingMerge(stream.spread, SpreadPosition.at(stream.spread, cursor));
             reportedCursor = cursor;
@@ -147,16 +147,16 @@ public final class SpreadFeed implements Feed {
             end(now).fail(failure);
             return;
         }
-        for (MemberBuffer lane : merged.lanes) {
-            Source source = sources.get(lane.member);
-            if (lane.isEmpty() && !source.asking && (now.waitMs > 0 || !lane.atEnd || !source.asked)) {
-                ask(merged, lane, now);
+        for (MemberBuffer buffer : merged.buffers) {
+            Source source = sources.get(buffer.member);
+            if (buffer.isEmpty() && !source.asking && (now.waitMs > 0 || !buffer.atEnd || !source.asked)) {
+                ask(merged, buffer, now);
             }
         }
         RisingMerge.Taken taken = merged.take(now.size, view == View.LIVE ? this::isPassable : null);
-        merged.lanes.forEach(lane -> reach(merged, lane));
+        merged.buffers.forEach(buffer -> reach(merged, buffer));
         Cursor cursor = merged.cursor();
-        boolean rests = merged.lanes.stream().allMatch(this::hasNoMore);
+        boolean rests = merged.buffers.stream().allMatch(this::hasNoMore);
         // A subscriber hasn't caught up while the events of a member are missing.
         boolean whole = sources.stream().noneMatch(source -> source.unreachable);
         boolean bounded = rests && whole;
@@ -174,73 +174,73 @@ public final class SpreadFeed implements Feed {
     private Promise<ReadPage> end(Call now) {
         call = null;
         now.cancelTimer.run();
-        return now.answer;
+        return now.response;
     }
 
     /** True if the others needn't wait for an empty lane. */
-    private boolean isPassable(MemberBuffer lane) {
-        return lane.atEnd || sources.get(lane.member).unreachable;
+    private boolean isPassable(MemberBuffer buffer) {
+        return buffer.atEnd || sources.get(buffer.member).unreachable;
     }
 
     /**
      * True if nothing of a lane can be delivered soon. In the sealed view, events may wait for a window to pass, or for
      * an unreachable member.
      */
-    private boolean hasNoMore(MemberBuffer lane) {
-        if (lane.isEmpty()) {
-            return isPassable(lane);
+    private boolean hasNoMore(MemberBuffer buffer) {
+        if (buffer.isEmpty()) {
+            return isPassable(buffer);
         }
         RisingMerge merged = Objects.requireNonNull(merge);
         return view == View.SEALED
-                && merged.lanes.stream()
+                && merged.buffers.stream()
                         .anyMatch(other -> other.isEmpty()
-                                && other.through.isBefore(lane.next())
+                                && other.through.isBefore(buffer.next())
                                 && (sources.get(other.member).unreachable
                                         || (other.atEnd && stream.spread.windowed())));
     }
 
     // ---- pages
 
-    private void ask(RisingMerge merged, MemberBuffer lane, Call now) {
-        Source source = sources.get(lane.member);
-        long waitMs = lane.atEnd ? now.waitMs : 0;
+    private void ask(RisingMerge merged, MemberBuffer buffer, Call now) {
+        Source source = sources.get(buffer.member);
+        long waitMs = buffer.atEnd ? now.waitMs : 0;
         source.asking = true;
         source.asked = true;
-        lane.atEnd &= waitMs > 0;
+        buffer.atEnd &= waitMs > 0;
         Runnable cancel = loop.schedule(waitMs + SILENT_MS, () -> {
             source.unreachable = true;
             step();
         });
         PageSize size = now.size.among(
-                (int) merged.lanes.stream().filter(other -> !other.atEnd).count());
-        stream.page(lane.member, lane.fetched, Position.MAX, size, false, view, waitMs)
+                (int) merged.buffers.stream().filter(other -> !other.atEnd).count());
+        stream.page(buffer.member, buffer.fetched, Position.MAX, size, false, view, waitMs)
                 .onComplete(found -> loop.post(() -> {
                     cancel.run();
                     if (found.succeeded()) {
-                        acceptPage(lane, found.result());
+                        acceptPage(buffer, found.result());
                     } else {
-                        failed(lane, found.cause());
+                        failed(buffer, found.cause());
                     }
                     step();
                 }));
     }
 
-    private void acceptPage(MemberBuffer lane, ShardReads.Page found) {
-        Source source = sources.get(lane.member);
-        lane.accept(found);
+    private void acceptPage(MemberBuffer buffer, ShardReads.Page found) {
+        Source source = sources.get(buffer.member);
+        buffer.accept(found);
         recordState(source, new MemberCalls.MemberState(found.before(), Position.ZERO, 0, 0));
-        known = Position.max(known, lane.isEmpty() ? Position.ZERO : lane.fetched.position());
+        known = Position.max(known, buffer.isEmpty() ? Position.ZERO : buffer.fetched.position());
         source.aheadRefusals = 0;
         source.unreachable = !found.page().complete();
-        if (source.unreachable && lane.isEmpty()) {
+        if (source.unreachable && buffer.isEmpty()) {
             askLater(source);
         } else {
             source.asking = false;
         }
     }
 
-    private void failed(MemberBuffer lane, Throwable cause) {
-        Source source = sources.get(lane.member);
+    private void failed(MemberBuffer buffer, Throwable cause) {
+        Source source = sources.get(buffer.member);
         boolean isAhead = SpreadPorts.is(Problem.Kind.POSITION_AHEAD, cause);
         if (!isAhead && !SpreadPorts.isRetryable(cause)) {
             failure = cause;
@@ -248,9 +248,9 @@ public final class SpreadFeed implements Feed {
         }
         if (isAhead) {
             MemberCalls.News news = MemberCalls.News.of(known);
-            var unused = stream.call(lane.member, (calls, id) -> calls.reach(id, news, 0));
+            var unused = stream.call(buffer.member, (calls, id) -> calls.reach(id, news, 0));
             if (++source.aheadRefusals % AHEAD_MAX == 0) {
-                checkReached(lane.fetched.position());
+                checkReached(buffer.fetched.position());
             }
         }
         source.unreachable = !isAhead || source.aheadRefusals >= AHEAD_MAX;
@@ -264,7 +264,7 @@ public final class SpreadFeed implements Feed {
     private void checkReached(Position position) {
         Cursor cursor = new Cursor(stream.spread.generation(), position);
         stream.memberStates(SILENT_MS)
-                .compose(standing -> stream.checkReached(standing, cursor))
+                .compose(states -> stream.checkReached(states, cursor))
                 .onComplete(checked -> loop.post(() -> {
                     if (checked.succeeded()) {
                         known = Position.max(known, position);
@@ -290,27 +290,27 @@ public final class SpreadFeed implements Feed {
 
     // ---- frontiers
 
-    private void reach(RisingMerge merged, MemberBuffer lane) {
-        Source source = sources.get(lane.member);
+    private void reach(RisingMerge merged, MemberBuffer buffer) {
+        Source source = sources.get(buffer.member);
         Position wanted = Position.min(merged.wanted(), known);
-        if (source.reaching || source.unreachable || !lane.isEmpty() || !lane.through.isBefore(wanted)) {
+        if (source.reaching || source.unreachable || !buffer.isEmpty() || !buffer.through.isBefore(wanted)) {
             return;
         }
         source.reaching = true;
         boolean isAwaited = view == View.SEALED && !stream.spread.windowed();
         MemberCalls.News news = MemberCalls.News.of(wanted);
-        stream.call(lane.member, (calls, id) -> calls.reach(id, news, stream.spread.windowed() ? 0 : REACH_MS))
+        stream.call(buffer.member, (calls, id) -> calls.reach(id, news, stream.spread.windowed() ? 0 : REACH_MS))
                 .onComplete(reached -> loop.post(() -> {
                     if (reached.succeeded()) {
                         recordState(source, reached.result());
-                        lane.accept(reached.result().own().seam());
+                        buffer.accept(reached.result().own().seam());
                     }
                     loop.schedule(isAwaited && reached.succeeded() ? REACH_MS_SEALED : REACH_MS, () -> {
                         source.reaching = false;
                         step();
                     });
                     // A page may be due now, which no long poll brings.
-                    source.asked &= !lane.through.isBefore(wanted);
+                    source.asked &= !buffer.through.isBefore(wanted);
                     step();
                 }));
     }

@@ -36,7 +36,7 @@ public final class SpreadPosition {
 
     /** @throws Problem bad request, if the cursor has the wrong number of floors for this stream */
     public static SpreadPosition at(Spread spread, Cursor cursor) {
-        SpreadPosition place = new SpreadPosition(spread, cursor.position());
+        SpreadPosition readerPosition = new SpreadPosition(spread, cursor.position());
         List<Position> floors = cursor.floors();
         int members = spread.members();
         if (!floors.isEmpty() && floors.size() != members && !(spread.windowed() && floors.size() == 2 * members)) {
@@ -44,9 +44,10 @@ public final class SpreadPosition {
                     "after", "the cursor isn't one of stream '" + spread.name() + "' as a whole; it may be cut short");
         }
         for (int i = 0; i < floors.size(); i++) {
-            (spread.windowed() && i < members ? place.entries : place.ids)[i % members] = floors.get(i);
+            (spread.windowed() && i < members ? readerPosition.entries : readerPosition.ids)[i % members] =
+                    floors.get(i);
         }
-        return place;
+        return readerPosition;
     }
 
     Position position() {

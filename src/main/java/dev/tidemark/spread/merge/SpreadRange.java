@@ -50,7 +50,7 @@ public final class SpreadRange implements Reads.Scan {
         this.whole = whole;
         limit = request.limit();
         merge = new RisingMerge(stream.spread, SpreadPosition.at(stream.spread, after));
-        merge.lanes.forEach(this::endIfThrough);
+        merge.buffers.forEach(this::endIfThrough);
     }
 
     /**
@@ -60,25 +60,25 @@ public final class SpreadRange implements Reads.Scan {
     public static Future<Reads.Scan> start(
             SpreadStream stream, ReadRequest request, Supplier<ReadRequest.Bounds> range) {
         long holdMs = stream.ports.holdMs();
-        return stream.memberStates(holdMs).compose(standing -> {
-            if (!standing.missing().isEmpty()) {
-                return Future.failedFuture(stream.unreachableProblem(standing.missing()));
+        return stream.memberStates(holdMs).compose(states -> {
+            if (!states.missing().isEmpty()) {
+                return Future.failedFuture(stream.unreachableProblem(states.missing()));
             }
-            ReadRequest.Bounds bounds = stream.parsed(standing, range);
+            ReadRequest.Bounds bounds = stream.parsed(states, range);
             Future<Void> valid =
-                    bounds.fromCursor() ? stream.checkReached(standing, bounds.after()) : Future.succeededFuture();
+                    bounds.fromCursor() ? stream.checkReached(states, bounds.after()) : Future.succeededFuture();
             Position newest = Position.max(
-                    standing.newest(), bounds.fromCursor() ? bounds.after().position() : Position.ZERO);
-            return valid.compose(reached -> stream.reach(standing, Position.min(newest, bounds.through()), holdMs))
+                    states.newest(), bounds.fromCursor() ? bounds.after().position() : Position.ZERO);
+            return valid.compose(reached -> stream.reach(states, Position.min(newest, bounds.through()), holdMs))
                     .map(reached -> scan(
                             stream,
                             request,
                             bounds,
                             reached,
                             newest,
-                            standing.unsure().isEmpty()))
+                            states.unsure().isEmpty()))
                     .recover(failure -> SpreadPorts.is(Problem.Kind.EXPIRED, failure)
-                            ? stream.earliest(standing, holdMs)
+                            ? stream.earliest(states, holdMs)
                                     .compose(earliest -> Future.failedFuture(ReadProblems.gone(
                                             stream.spread.generation(), Gap.Reason.EXPIRED, earliest)))
                             : Future.failedFuture(failure));
@@ -90,11 +90,11 @@ public final class SpreadRange implements Reads.Scan {
             SpreadStream stream,
             ReadRequest request,
             ReadRequest.Bounds bounds,
-            MemberStates standing,
+            MemberStates states,
             Position newest,
             boolean isNewest) {
         Spread spread = stream.spread;
-        Position frontier = Position.min(newest, standing.lowestFrontier());
+        Position frontier = Position.min(newest, states.lowestFrontier());
         Position wanted =
                 Position.min(bounds.through(), spread.windowed() && request.view() == View.SEALED ? frontier : newest);
         Position through = spread.windowed() ? wanted : Position.min(wanted, frontier);
@@ -103,12 +103,12 @@ public final class SpreadRange implements Reads.Scan {
             // The members are probably only busy, so a later read will be whole.
             throw stream.ports.memory().refusal(MemoryUse.READS);
         }
-        Cursor after = bounds.fromEarliest() ? new Cursor(spread.generation(), standing.expired()) : bounds.after();
+        Cursor after = bounds.fromEarliest() ? new Cursor(spread.generation(), states.expired()) : bounds.after();
         if (request.descending()) {
             return new FallingRange(stream, after.position(), through, frontier, request, whole);
         }
         if (bounds.fromCursor() && !request.continueOnGap()) {
-            checkNotExpired(standing, after, through);
+            checkNotExpired(states, after, through);
         }
         if (!bounds.fromCursor() && !bounds.fromEarliest() && !after.position().isBefore(through)) {
             // No reader can have reached that time yet.
@@ -120,18 +120,18 @@ public final class SpreadRange implements Reads.Scan {
         return new SpreadRange(stream, after, end, request, whole);
     }
 
-    private static void checkNotExpired(MemberStates standing, Cursor after, Position through) {
-        SpreadPosition place = SpreadPosition.at(standing.spread(), after);
-        for (int member = 0; member < standing.spread().members(); member++) {
-            if (Position.min(through, standing.expired(member))
-                    .isAfter(place.in(member).position())) {
-                throw ReadProblems.gone(standing.spread().generation(), Gap.Reason.EXPIRED, standing.earliest());
+    private static void checkNotExpired(MemberStates states, Cursor after, Position through) {
+        SpreadPosition readerPosition = SpreadPosition.at(states.spread(), after);
+        for (int member = 0; member < states.spread().members(); member++) {
+            if (Position.min(through, states.expired(member))
+                    .isAfter(readerPosition.in(member).position())) {
+                throw ReadProblems.gone(states.spread().generation(), Gap.Reason.EXPIRED, states.earliest());
             }
         }
     }
 
-    private void endIfThrough(MemberBuffer lane) {
-        lane.atEnd |= !lane.fetched.position().isBefore(through);
+    private void endIfThrough(MemberBuffer buffer) {
+        buffer.atEnd |= !buffer.fetched.position().isBefore(through);
     }
 
     @Override
@@ -152,12 +152,12 @@ public final class SpreadRange implements Reads.Scan {
 
     private Future<ReadPage> merged(int eventsMax, long bytesMax) {
         PageSize size = new PageSize((int) Math.min(eventsMax, limit), bytesMax);
-        RisingMerge.Taken taken = merge.take(size, lane -> lane.atEnd);
+        RisingMerge.Taken taken = merge.take(size, buffer -> buffer.atEnd);
         limit -= Slice.count(taken.events());
-        List<MemberBuffer> wanted = merge.lanes.stream()
-                .filter(lane -> lane.isEmpty() && !lane.atEnd)
+        List<MemberBuffer> wanted = merge.buffers.stream()
+                .filter(buffer -> buffer.isEmpty() && !buffer.atEnd)
                 .toList();
-        boolean reached = wanted.isEmpty() && merge.lanes.stream().allMatch(MemberBuffer::isEmpty);
+        boolean reached = wanted.isEmpty() && merge.buffers.stream().allMatch(MemberBuffer::isEmpty);
         if (reached || limit == 0 || !taken.isEmpty()) {
             return Future.succeededFuture(new ReadPage(
                     taken.events(),
@@ -168,12 +168,19 @@ public final class SpreadRange implements Reads.Scan {
                     whole || !reached));
         }
         PageSize part = size.among(
-                (int) merge.lanes.stream().filter(lane -> !lane.atEnd).count());
+                (int) merge.buffers.stream().filter(buffer -> !buffer.atEnd).count());
         return stream.askAll(
                         SpreadPorts.PAGE_MS,
-                        member -> wanted.contains(merge.lanes.get(member))
+                        member -> wanted.contains(merge.buffers.get(member))
                                 ? stream.page(
-                                        member, merge.lanes.get(member).fetched, through, part, false, view, filter, 0)
+                                        member,
+                                        merge.buffers.get(member).fetched,
+                                        through,
+                                        part,
+                                        false,
+                                        view,
+                                        filter,
+                                        0)
                                 : null)
                 .compose(pages -> acceptPages(wanted, pages)
                         ? merged(eventsMax, bytesMax)
@@ -183,16 +190,16 @@ public final class SpreadRange implements Reads.Scan {
 
     /** Stores each page in its member's lane. False if a member can't return anything now. */
     private boolean acceptPages(List<MemberBuffer> wanted, List<Optional<ShardReads.Page>> pages) {
-        for (MemberBuffer lane : wanted) {
-            ShardReads.Page found = pages.get(lane.member).orElse(null);
+        for (MemberBuffer buffer : wanted) {
+            ShardReads.Page found = pages.get(buffer.member).orElse(null);
             if (found == null) {
                 return false;
             }
-            lane.accept(found);
+            buffer.accept(found);
             skipped = skipped.plus(found.page().skipped());
-            lane.through = Position.min(lane.through, through);
-            endIfThrough(lane);
-            if (lane.isEmpty() && !found.page().complete()) {
+            buffer.through = Position.min(buffer.through, through);
+            endIfThrough(buffer);
+            if (buffer.isEmpty() && !found.page().complete()) {
                 return false;
             }
         }

@@ -33,14 +33,12 @@ public record SpreadStart(SpreadStream stream, SubscribeRequest request) {
         if (request.tail() >= 0 || after == null || after.equals("latest")) {
             return newest(Math.max(0, request.tail()));
         }
-        return stream.memberStates(ASK_MS).compose(standing -> {
-            if (standing.unsure().size() == stream.members()) {
+        return stream.memberStates(ASK_MS).compose(states -> {
+            if (states.unsure().size() == stream.members()) {
                 // The stream may have been deleted long ago.
-                return Future.failedFuture(stream.unreachableProblem(standing.unsure()));
+                return Future.failedFuture(stream.unreachableProblem(states.unsure()));
             }
-            return after.equals("earliest")
-                    ? Future.succeededFuture(earliest(standing, null))
-                    : atCursor(standing, after);
+            return after.equals("earliest") ? Future.succeededFuture(earliest(states, null)) : atCursor(states, after);
         });
     }
 
@@ -49,33 +47,33 @@ public record SpreadStart(SpreadStream stream, SubscribeRequest request) {
                 stream.spread.id(), cursor, false, null, first, seam, stream.members(), stream.spread.text());
     }
 
-    private ShardReads.Start earliest(MemberStates standing, @Nullable Gap gap) {
-        Cursor cursor = new Cursor(stream.spread.generation(), standing.expired());
+    private ShardReads.Start earliest(MemberStates states, @Nullable Gap gap) {
+        Cursor cursor = new Cursor(stream.spread.generation(), states.expired());
         return new ShardReads.Start(
                 stream.spread.id(),
                 cursor,
                 true,
                 gap,
                 List.of(),
-                standing.seam(),
+                states.seam(),
                 stream.members(),
                 stream.spread.text());
     }
 
-    private Future<ShardReads.Start> atCursor(MemberStates standing, String after) {
+    private Future<ShardReads.Start> atCursor(MemberStates states, String after) {
         Cursor cursor;
         try {
             ReadRequest from = new ReadRequest(after, null, null, null, 0, false, request.view(), true);
-            cursor = stream.parsed(standing, () -> from.bounds(stream.spread.generation()))
+            cursor = stream.parsed(states, () -> from.bounds(stream.spread.generation()))
                     .after();
         } catch (Problem wrong) {
             return wrong.kind() == Problem.Kind.GENERATION_CHANGED && !request.closeOnGap()
                     ? Future.succeededFuture(
-                            earliest(standing, reset(standing.seam().earliest())))
+                            earliest(states, reset(states.seam().earliest())))
                     : Future.failedFuture(wrong);
         }
-        return stream.checkReached(standing, cursor)
-                .compose(valid -> stream.reach(standing, cursor.position(), ASK_MS))
+        return stream.checkReached(states, cursor)
+                .compose(valid -> stream.reach(states, cursor.position(), ASK_MS))
                 .map(reached -> at(cursor, List.of(), reached.seam()));
     }
 
@@ -94,26 +92,26 @@ public record SpreadStart(SpreadStream stream, SubscribeRequest request) {
         View view = stream.spread.windowed() ? request.view() : View.SEALED;
         SpreadTail tail = new SpreadTail(stream, n, view, Long.MAX_VALUE / 2, stream.ports.holdMs());
         return tail.choose().compose(choice -> {
-            MemberStates standing = choice.standing();
-            if (!standing.unsure().isEmpty()) {
-                return Future.failedFuture(stream.unreachableProblem(standing.unsure()));
+            MemberStates states = choice.states();
+            if (!states.unsure().isEmpty()) {
+                return Future.failedFuture(stream.unreachableProblem(states.unsure()));
             }
             if (choice.keys().size() < n) {
-                return Future.succeededFuture(earliest(standing, null));
+                return Future.succeededFuture(earliest(states, null));
             }
             Position below = n == 0
                     ? Position.MAX
                     : EventId.lastBelow(choice.keys().get(0).id());
             if (below.isBefore(choice.frontier())) {
                 return Future.succeededFuture(
-                        at(new Cursor(stream.spread.generation(), below), List.of(), standing.seam()));
+                        at(new Cursor(stream.spread.generation(), below), List.of(), states.seam()));
             }
             if (choice.keys().stream().mapToLong(SpreadTail.Key::bytes).sum() > FIRST_BYTES_MAX) {
                 // The subscriber gets more events than it asked for, but misses none.
                 return Future.succeededFuture(
-                        at(new Cursor(stream.spread.generation(), choice.frontier()), List.of(), standing.seam()));
+                        at(new Cursor(stream.spread.generation(), choice.frontier()), List.of(), states.seam()));
             }
-            return tail.fetch(choice).map(answer -> at(answer.cursor(), answer.events(), standing.seam()));
+            return tail.fetch(choice).map(response -> at(response.cursor(), response.events(), states.seam()));
         });
     }
 }

@@ -82,17 +82,17 @@ public final class SpreadTail {
     record Choice(
             List<Key> keys,
             List<Optional<MemberCalls.Keys>> responses,
-            MemberStates standing,
+            MemberStates states,
             Position frontier,
             boolean complete) {
         Choice incomplete() {
-            return new Choice(keys, responses, standing, frontier, false);
+            return new Choice(keys, responses, states, frontier, false);
         }
     }
 
     public Future<TailAnswer> read() {
         return choose().compose(choice -> {
-                    refuseIfBusy(choice.standing.missing());
+                    refuseIfBusy(choice.states.missing());
                     // The members' pages, and their copy with the cursors of the whole stream.
                     long bytes = 2 * choice.keys.stream().mapToLong(Key::bytes).sum();
                     long askedNs = stream.ports.clock().monotonicNs();
@@ -151,21 +151,21 @@ public final class SpreadTail {
                                                 .andThen(keys -> hasBusyMember |= keys.failed()
                                                         && SpreadPorts.is(Problem.Kind.OVERLOADED, keys.cause())))
                                 : null)
-                .map(answers -> choose(answers, top));
+                .map(replies -> choose(replies, top));
     }
 
-    private Choice choose(List<Optional<MemberCalls.Keys>> answers, Position top) {
-        MemberStates standing = new MemberStates(
+    private Choice choose(List<Optional<MemberCalls.Keys>> replies, Position top) {
+        MemberStates states = new MemberStates(
                 spread,
-                answers.stream()
-                        .map(answer -> answer.map(MemberCalls.Keys::before))
+                replies.stream()
+                        .map(response -> response.map(MemberCalls.Keys::before))
                         .toList());
-        Position frontier = top.equals(Position.MAX) ? standing.frontier() : top;
-        Position expired = standing.expired();
+        Position frontier = top.equals(Position.MAX) ? states.frontier() : top;
+        Position expired = states.expired();
         Position unsure = Position.ZERO;
         List<Key> all = new ArrayList<>();
-        for (int member = 0; member < answers.size(); member++) {
-            MemberCalls.Keys keys = answers.get(member).orElse(null);
+        for (int member = 0; member < replies.size(); member++) {
+            MemberCalls.Keys keys = replies.get(member).orElse(null);
             for (int i = 0; keys != null && i < keys.ids().size(); i++) {
                 if (keys.ids().get(i).isAfter(expired)) {
                     all.add(new Key(member, keys.ids().get(i), keys.bytes().get(i)));
@@ -180,7 +180,7 @@ public final class SpreadTail {
                 ? expired
                 : n == 0 ? Position.MAX.previous() : newest.get(0).id().previous();
         return new Choice(
-                fitting, answers, standing, frontier, fitting.size() == newest.size() && !unsure.isAfter(wantedAbove));
+                fitting, replies, states, frontier, fitting.size() == newest.size() && !unsure.isAfter(wantedAbove));
     }
 
     /** The newest of the events that fit into a response. */
@@ -257,47 +257,47 @@ public final class SpreadTail {
                 .filter(key -> !failed.contains(key.member()))
                 .map(key -> Objects.requireNonNull(payloads.get(key.id())))
                 .toList();
-        MemberStates standing = choice.standing.without(failed::contains);
+        MemberStates states = choice.states.without(failed::contains);
         // A reader that continues from this tail must get the events that are left out.
-        boolean hasAll = standing.missing().isEmpty();
+        boolean hasAll = states.missing().isEmpty();
         Position position = hasAll || choice.keys.isEmpty()
                 ? choice.frontier
                 : Position.min(choice.frontier, choice.keys.get(0).id().previous());
-        SpreadPosition place = new SpreadPosition(spread, position);
+        SpreadPosition readerPosition = new SpreadPosition(spread, position);
         for (int member = 0; member < spread.members(); member++) {
-            place.advance(
+            readerPosition.advance(
                     member,
-                    choice.responses.get(member).map(MemberCalls.Keys::cursor).orElse(place.in(member)));
+                    choice.responses.get(member).map(MemberCalls.Keys::cursor).orElse(readerPosition.in(member)));
         }
         choice.keys.stream()
                 .filter(key -> failed.contains(key.member()))
-                .forEach(key -> place.rewindBefore(key.member(), key.id(), key.id()));
-        Cursor end = place.cursor();
+                .forEach(key -> readerPosition.rewindBefore(key.member(), key.id(), key.id()));
+        Cursor end = readerPosition.cursor();
         return new TailAnswer(
                 spread.id(),
-                withCursors(events, place, choice.frontier),
+                withCursors(events, readerPosition, choice.frontier),
                 choice.complete && hasAll,
                 0,
                 end,
-                standing.seam());
+                states.seam());
     }
 
     /**
      * Copies the events, each with its cursor. The cursors are computed backwards from the position after the last
      * event.
      */
-    private List<Slice> withCursors(List<Slice> events, SpreadPosition place, Position frontier) {
+    private List<Slice> withCursors(List<Slice> events, SpreadPosition readerPosition, Position frontier) {
         if (events.isEmpty()) {
             return List.of();
         }
         Cursor[] cursors = new Cursor[events.size()];
         for (int i = events.size() - 1; i >= 0; i--) {
             Slice event = events.get(i);
-            place.endAt(event.first());
-            cursors[i] = event.first().isAfter(place.position())
-                    ? place.cursor()
+            readerPosition.endAt(event.first());
+            cursors[i] = event.first().isAfter(readerPosition.position())
+                    ? readerPosition.cursor()
                     : new Cursor(spread.generation(), event.first());
-            place.rewindBefore(
+            readerPosition.rewindBefore(
                     EventId.of(event.first()).node(),
                     event.first(),
                     event.chunk().entry(event.from()));

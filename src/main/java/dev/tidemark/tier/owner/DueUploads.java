@@ -26,7 +26,7 @@ final class DueUploads {
     record Waiting(long sinceNs, long number, StreamUpload stream) {}
 
     private final Clock clock;
-    private final TierMetrics figures;
+    private final TierMetrics metrics;
     private final long maxLagNs;
     private final int uploadsPerMinute;
     private final NavigableSet<Waiting> line;
@@ -35,9 +35,9 @@ final class DueUploads {
     private long countedNs;
     private long pausesUntilNs;
 
-    DueUploads(Clock clock, Tier.Pace pace, TierMetrics figures) {
+    DueUploads(Clock clock, Tier.Pace pace, TierMetrics metrics) {
         this.clock = clock;
-        this.figures = figures;
+        this.metrics = metrics;
         maxLagNs = pace.maxLagMs() * 1_000_000;
         uploadsPerMinute = pace.uploadsPerMinute();
         uploadsLeft = uploadsPerMinute;
@@ -83,7 +83,7 @@ final class DueUploads {
                     .filter(stream -> stream.behindSinceNs != 0 && stream.isUrgent())
                     .forEach(due::add);
         }
-        figures.limited(!everything && now - pausesUntilNs >= 0 && !addOld(due, now));
+        metrics.limited(!everything && now - pausesUntilNs >= 0 && !addOld(due, now));
         List<StreamUpload> sorted = new ArrayList<>(due);
         sorted.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
                 .thenComparingLong(stream -> stream.behindSinceNs - now));
@@ -119,8 +119,8 @@ final class DueUploads {
         return due.contains(stream);
     }
 
-    void tellLag() {
+    void reportLag() {
         long now = clock.monotonicNs();
-        figures.behind(line.size(), line.isEmpty() ? now : now - Math.max(0, now - line.first().sinceNs));
+        metrics.behind(line.size(), line.isEmpty() ? now : now - Math.max(0, now - line.first().sinceNs));
     }
 }

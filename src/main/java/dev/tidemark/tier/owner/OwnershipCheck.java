@@ -29,13 +29,13 @@ final class OwnershipCheck {
     private final TierOwner owner;
     private final Clock clock;
 
-    private final JobLock looking = new JobLock();
+    private final JobLock checking = new JobLock();
 
     // Guarded by `looking`.
     /** True if the last check found this server's claim, and may be relied on. */
     private boolean good;
 
-    private long lookedNs;
+    private long checkedNs;
 
     OwnershipCheck(TierOwner owner, Clock clock) {
         this.owner = owner;
@@ -48,14 +48,14 @@ final class OwnershipCheck {
      * @throws IOException if another server has taken the tier over, or if the store fails
      */
     void now() throws IOException {
-        looking.lock();
+        checking.lock();
         try {
             good = false;
             owner.check();
-            lookedNs = clock.monotonicNs();
+            checkedNs = clock.monotonicNs();
             good = true;
         } finally {
-            looking.unlock();
+            checking.unlock();
         }
     }
 
@@ -69,13 +69,13 @@ final class OwnershipCheck {
     }
 
     private void unlessWithin(long ageNsMax) throws IOException {
-        looking.lock();
+        checking.lock();
         try {
-            if (!good || clock.monotonicNs() - lookedNs > ageNsMax) {
+            if (!good || clock.monotonicNs() - checkedNs > ageNsMax) {
                 now();
             }
         } finally {
-            looking.unlock();
+            checking.unlock();
         }
     }
 }

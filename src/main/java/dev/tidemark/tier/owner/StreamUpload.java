@@ -146,7 +146,7 @@ final class StreamUpload {
             objects.forgetDamagedEnd(id(), archive);
             known = true;
             if (id().name().isShared()) {
-                objects.tellOfOtherQueues(id());
+                objects.reportOtherQueues(id());
             }
             bytesThen = objects.through(id()).equals(Position.ZERO) ? 0 : archive.bytes();
         }

@@ -38,7 +38,7 @@ public final class Tier {
 
     public final TierUpload upload;
     public final TierSweep sweep;
-    public final TierMetrics figures;
+    public final TierMetrics metrics;
 
     /**
      * The rules for uploads.
@@ -68,10 +68,10 @@ public final class Tier {
         showsOnlyCopied = owner.isOfCluster();
         cache = new SegmentCache(
                 store, Math.min(CACHE_BYTES_MAX, Runtime.getRuntime().maxMemory() / CACHE_HEAP_SHARE / servers));
-        figures = new TierMetrics(clock, pace.maxLagMs());
-        objects = new TierObjects(store, index, owner, data, sources::format, clock, figures);
+        metrics = new TierMetrics(clock, pace.maxLagMs());
+        objects = new TierObjects(store, index, owner, data, sources::format, clock, metrics);
         sweep = new TierSweep(objects, index);
-        upload = new TierUpload(objects, sources, moved, clock, pace, figures);
+        upload = new TierUpload(objects, sources, moved, clock, pace, metrics);
     }
 
     /** The size of a stream's copy, with as many of the oldest segments as it takes to free {@code wantedBytes}. Doesn't block. */

@@ -31,9 +31,9 @@ final class TierDeletions {
     private static final long RETRY_NS = 30_000_000_000L;
 
     private final ObjectStore store;
-    private final OwnershipCheck look;
+    private final OwnershipCheck check;
     private final Clock clock;
-    private final TierMetrics figures;
+    private final TierMetrics metrics;
 
     private final Deque<Deletion> due = new ConcurrentLinkedDeque<>();
     /** Replaced segments and failed deletions, the first that becomes due at the head. */
@@ -47,11 +47,11 @@ final class TierDeletions {
 
     private record Tried(Deletion deletion, @Nullable IOException failure) {}
 
-    TierDeletions(ObjectStore store, OwnershipCheck look, Clock clock, TierMetrics figures) {
+    TierDeletions(ObjectStore store, OwnershipCheck check, Clock clock, TierMetrics metrics) {
         this.store = store;
-        this.look = look;
+        this.check = check;
         this.clock = clock;
-        this.figures = figures;
+        this.metrics = metrics;
     }
 
     /** Queues an object for deletion. Any thread. */
@@ -88,7 +88,7 @@ final class TierDeletions {
         }
         int size = 1;
         while (!due.isEmpty() && clock.monotonicNs() - sinceNs < TURN_NS) {
-            look.unlessRecent();
+            check.unlessRecent();
             List<Deletion> wave = new ArrayList<>();
             while (wave.size() < size && !due.isEmpty()) {
                 wave.add(due.remove());
@@ -117,13 +117,13 @@ final class TierDeletions {
         if (tried.failure() == null) {
             deletion.afterwards().run();
             if (stuck.remove(deletion.name()) && stuck.isEmpty()) {
-                figures.deletesAgain();
+                metrics.deletesAgain();
             }
             return;
         }
         later.add(new Later(deletion, clock.monotonicNs() + RETRY_NS));
         stuck.add(deletion.name());
-        figures.deletionFailed(
+        metrics.deletionFailed(
                 String.valueOf(Objects.requireNonNull(tried.failure()).getMessage()));
     }
 }

@@ -66,14 +66,14 @@ class TierObjects {
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
-    private final TierMetrics figures;
+    private final TierMetrics metrics;
     /** The marker file that exists if the data directory lacks events that only the tier has. */
     private final Path needed;
 
     private final IntSupplier youngFormat;
     private final Clock clock;
 
-    final OwnershipCheck look;
+    final OwnershipCheck check;
     final TierWriter writer;
     final TierRecords records;
     final TierDeletions deletions;
@@ -119,17 +119,17 @@ class TierObjects {
             Path data,
             IntSupplier youngFormat,
             Clock clock,
-            TierMetrics figures) {
+            TierMetrics metrics) {
         this.youngFormat = youngFormat;
         this.store = store;
         this.index = index;
         this.owner = owner;
         this.needed = data.resolve(Tier.NEEDED);
         this.clock = clock;
-        this.figures = figures;
-        look = new OwnershipCheck(owner, clock);
-        writer = new TierWriter(store, look, data);
-        deletions = new TierDeletions(store, look, clock, figures);
+        this.metrics = metrics;
+        check = new OwnershipCheck(owner, clock);
+        writer = new TierWriter(store, check, data);
+        deletions = new TierDeletions(store, check, clock, metrics);
         records = new TierRecords(store, writer, deletions);
         tombstones = new Tombstones(store, writer, deletions, clock);
     }
@@ -189,7 +189,7 @@ class TierObjects {
     /**
      * Warns of the queues of other data directories, as after a restore. They may have the only copy of some streams.
      */
-    void tellOfOtherQueues(StreamId own) {
+    void reportOtherQueues(StreamId own) {
         queues.stream()
                 .filter(folder -> !folder.equals(StreamObjects.of(own).folder()))
                 .forEach(folder -> LOG.warn(
@@ -435,11 +435,11 @@ class TierObjects {
             boolean isQueue = StreamObjects.isOfQueue(objects.folder());
             int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
             writer.admit(Math.max(Math.max(packer.format(), ofRecord), isQueue ? youngFormat.getAsInt() : 1));
-            figures.sends(stored.bytes());
+            metrics.sends(stored.bytes());
             try {
                 writer.put(stored.name(), file);
             } finally {
-                figures.sends(-stored.bytes());
+                metrics.sends(-stored.bytes());
             }
             long lost = ArchiveCopy.lost(copy.end());
             return new Unconfirmed(
@@ -455,7 +455,7 @@ class TierObjects {
      */
     void confirm(List<Unconfirmed> stored) throws IOException {
         if (!stored.isEmpty()) {
-            look.now();
+            check.now();
             for (Unconfirmed segment : stored) {
                 publish(segment);
             }
@@ -469,7 +469,7 @@ class TierObjects {
         SegmentChain segments = before.segments().with(foot.part());
         index.put(objects, new Copied(segments, before.start()));
         feet.put(objects, foot);
-        figures.stored(foot.part().object().bytes());
+        metrics.stored(foot.part().object().bytes());
         List<Part> old = before.segments().parts();
         for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
             deletions.afterReaders(replaced.object().name());

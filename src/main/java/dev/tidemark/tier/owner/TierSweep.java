@@ -52,11 +52,11 @@ public final class TierSweep {
             blanked.compareWith(Segment.open(objects.store(), stored));
         } catch (SegmentCodec.Damaged | EOFException differs) {
             // Delete the bad copy, because the next owner would prefer it to the original.
-            objects.look.now();
+            objects.check.now();
             objects.store().delete(stored.name());
             throw differs;
         }
-        objects.look.now();
+        objects.check.now();
         TierIndex.Copied before = index.of(stream);
         index.put(
                 StreamObjects.of(stream),
@@ -99,7 +99,7 @@ public final class TierSweep {
                                     chain.unbroken(range.after()).through()))) {
                 left = part.object().name();
             } else {
-                objects.look.unlessRecent();
+                objects.check.unlessRecent();
                 objects.store().delete(part.object().name());
             }
         }

@@ -251,7 +251,7 @@ public final class TierUpload {
             storeRecords(behind);
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
-                objects.look.now();
+                objects.check.now();
                 upload(behind, false, true);
             }
             throwIfAnyFailed();
@@ -289,7 +289,7 @@ public final class TierUpload {
         if (queue != null) {
             Position end = queue.archive().get().readableThrough();
             if (end.isAfter(objects.through(queue.id()))) {
-                objects.look.now();
+                objects.check.now();
                 upload(checkSources(List.of(queue)), true, true);
                 if (!has(queue.id(), end)) {
                     throwIfAnyFailed();
@@ -352,11 +352,11 @@ public final class TierUpload {
             }
             List<StreamUpload> some = due.take(checkUploads(List.copyOf(toRecheck)), everything);
             toRecheck.addAll(some);
-            due.tellLag();
+            due.reportLag();
             if (everything && !some.isEmpty()) {
-                objects.look.now();
+                objects.check.now();
             }
-            objects.look.nowAndThen();
+            objects.check.nowAndThen();
             upload(some, everything, false);
             List<StreamId> deleted = List.copyOf(gone);
             bury(deleted);
@@ -380,7 +380,7 @@ public final class TierUpload {
             retryAtNs = clock.monotonicNs() + retryNs;
             retryNs = Math.min(RETRY_NS_MAX, 2 * retryNs);
         } finally {
-            due.tellLag();
+            due.reportLag();
             metrics.asks(false);
         }
     }
@@ -446,7 +446,7 @@ public final class TierUpload {
             }
         }
         if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
-            objects.look.now();
+            objects.check.now();
         }
         unsettled.sort(Comparator.comparingInt(stream -> stream.failed));
         ProgressLog progress = new ProgressLog(clock, LOG::info);
@@ -576,7 +576,7 @@ public final class TierUpload {
                 sources.buryInQueue(stream);
             }
             copyQueue();
-            objects.look.now();
+            objects.check.now();
             ParallelRequests.run(
                     objects.store(),
                     fresh,

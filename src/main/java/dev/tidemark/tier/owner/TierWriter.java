@@ -14,16 +14,16 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class TierWriter {
     private final ObjectStore store;
-    private final OwnershipCheck look;
+    private final OwnershipCheck check;
     private final Path data;
     private final AtomicLong files = new AtomicLong();
     private volatile long epoch;
     /** The newest format that the store is known to be marked with; guarded by this. */
     private int admitted = 1;
 
-    TierWriter(ObjectStore store, OwnershipCheck look, Path data) {
+    TierWriter(ObjectStore store, OwnershipCheck check, Path data) {
         this.store = store;
-        this.look = look;
+        this.check = check;
         this.data = data;
     }
 
@@ -48,19 +48,19 @@ final class TierWriter {
     /** Marks the store with a format before an object in that format is stored, unless it has the marker. */
     synchronized void admit(int format) throws IOException {
         if (format > admitted) {
-            look.unlessRecent();
+            check.unlessRecent();
             FormatMark.admit(store, format, scratch());
             admitted = format;
         }
     }
 
     void put(String name, Path content) throws IOException {
-        look.unlessRecent();
+        check.unlessRecent();
         store.put(name, content);
     }
 
     void putText(String name, String text) throws IOException {
-        look.unlessRecent();
+        check.unlessRecent();
         store.putText(name, text, scratch());
     }
 }

@@ -384,8 +384,8 @@ final class TieredArchive implements ArchiveReader {
     /** The block of the copy that has the first event above a position; null if that is damaged. */
     private byte @Nullable [] blockAfter(Position after) {
         SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
-        CopiedBlocks.Address place = blocks.addressAfter(after);
-        return place == null ? null : blocks.read(place);
+        CopiedBlocks.Address address = blocks.addressAfter(after);
+        return address == null ? null : blocks.read(address);
     }
 
     @Override

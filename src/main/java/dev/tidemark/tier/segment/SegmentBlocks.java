@@ -65,26 +65,26 @@ public final class SegmentBlocks implements CopiedBlocks {
     }
 
     @Override
-    public @Nullable Address next(Address place) {
-        if (place.block() + 1 < blocks(place.segment())) {
-            return new Address(place.segment(), place.block() + 1);
+    public @Nullable Address next(Address address) {
+        if (address.block() + 1 < blocks(address.segment())) {
+            return new Address(address.segment(), address.block() + 1);
         }
-        return place.segment() + 1 < segments.parts().size() ? new Address(place.segment() + 1, 0) : null;
+        return address.segment() + 1 < segments.parts().size() ? new Address(address.segment() + 1, 0) : null;
     }
 
     @Override
-    public @Nullable Address previous(Address place) {
-        if (place.block() > 0) {
-            return new Address(place.segment(), place.block() - 1);
+    public @Nullable Address previous(Address address) {
+        if (address.block() > 0) {
+            return new Address(address.segment(), address.block() - 1);
         }
-        return place.segment() > 0 ? new Address(place.segment() - 1, blocks(place.segment() - 1) - 1) : null;
+        return address.segment() > 0 ? new Address(address.segment() - 1, blocks(address.segment() - 1) - 1) : null;
     }
 
     @Override
-    public byte @Nullable [] read(Address place) {
-        Segment segment = segment(place.segment());
+    public byte @Nullable [] read(Address address) {
+        Segment segment = segment(address.segment());
         try {
-            return segment == null ? null : cache.block(segment, place.block());
+            return segment == null ? null : cache.block(segment, address.block());
         } catch (SegmentCodec.Damaged e) {
             return null;
         } catch (IOException e) {

@@ -29,7 +29,7 @@ final class StrayCopies {
     private final Path archive;
     private final Clock clock;
     private final Deque<StreamObjects> suspects;
-    private long lookAtNs;
+    private long checkAtNs;
     private volatile String warning = "";
 
     StrayCopies(ObjectStore store, Path archive, Collection<StreamObjects> suspects, Clock clock) {
@@ -39,7 +39,7 @@ final class StrayCopies {
         this.suspects = suspects.stream()
                 .sorted(Comparator.comparing(StreamObjects::folder))
                 .collect(Collectors.toCollection(ArrayDeque::new));
-        lookAtNs = clock.monotonicNs();
+        checkAtNs = clock.monotonicNs();
     }
 
     /** The warning for health; empty if no such stream is known. */
@@ -48,16 +48,16 @@ final class StrayCopies {
     }
 
     /** Checks one suspect. Only one, so that uploads don't wait. Blocks. */
-    void look() throws IOException {
+    void check() throws IOException {
         StreamObjects first = suspects.peek();
-        if (first == null || clock.monotonicNs() - lookAtNs < 0) {
+        if (first == null || clock.monotonicNs() - checkAtNs < 0) {
             return;
         }
-        lookAtNs = clock.monotonicNs() + LOOK_NS;
+        checkAtNs = clock.monotonicNs() + LOOK_NS;
         StreamRecord record = recordIn(first);
         if (record == null || record.deleted() || Files.exists(Archive.folderOf(archive, record.id()))) {
             suspects.remove();
-            lookAtNs = clock.monotonicNs();
+            checkAtNs = clock.monotonicNs();
             warning = "";
         } else {
             warning = "the tier has " + (record.id().name().isHidden() ? "" : "the stream ")

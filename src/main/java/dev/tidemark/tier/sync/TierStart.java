@@ -81,12 +81,12 @@ public final class TierStart {
      */
     public static StoreUrl tryStore(StoreUrl url, ObjectStore store, String id, Path data) throws IOException {
         if (url.directory() == null) {
-            StoreProbe trial = StoreProbe.of(store, id, data);
-            if (!trial.isUsable()) {
-                throw new IOException(trial.warning());
+            StoreProbe probe = StoreProbe.of(store, id, data);
+            if (!probe.isUsable()) {
+                throw new IOException(probe.warning());
             }
-            if (!trial.missing().isEmpty()) {
-                LOG.warn("{}", trial.warning());
+            if (!probe.missing().isEmpty()) {
+                LOG.warn("{}", probe.warning());
             }
         }
         return url;
@@ -155,8 +155,8 @@ public final class TierStart {
             if (!why.isEmpty()) {
                 throw new IllegalStateException("tier.url: " + why);
             }
-        } catch (IOException away) {
-            LOG.debug("the owner of the tier is looked at before the first upload: {}", away.getMessage());
+        } catch (IOException unreachable) {
+            LOG.debug("the owner of the tier is looked at before the first upload: {}", unreachable.getMessage());
         }
         return data;
     }
@@ -186,8 +186,10 @@ public final class TierStart {
             if (isOlder) {
                 throw new IllegalStateException("tier.url: " + OLDER_COPY);
             }
-        } catch (IOException | ArchiveException away) {
-            LOG.debug("the tier is compared with the data directory before the first upload: {}", away.getMessage());
+        } catch (IOException | ArchiveException unreachable) {
+            LOG.debug(
+                    "the tier is compared with the data directory before the first upload: {}",
+                    unreachable.getMessage());
         }
         return data;
     }

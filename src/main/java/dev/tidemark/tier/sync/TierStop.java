@@ -61,8 +61,8 @@ public final class TierStop {
         Future<?> all = copyUntil(folds.otherwiseEmpty(), timeout);
         return Future.any(all, timeout).transform(ended -> {
             tier.upload.stop();
-            copied = all.succeeded() && tier.figures.isReached();
-            String why = all.isComplete() ? tier.figures.warning() : "shutdown_timeout is over";
+            copied = all.succeeded() && tier.metrics.isReached();
+            String why = all.isComplete() ? tier.metrics.warning() : "shutdown_timeout is over";
             return vertx.executeBlocking(() -> nameTheRest(why), false);
         });
     }

@@ -341,7 +341,7 @@ public final class TierSync {
     }
 
     public TierMetrics metrics() {
-        return tier.figures;
+        return tier.metrics;
     }
 
     /** The position above which nothing is trimmed. */
@@ -550,14 +550,14 @@ public final class TierSync {
                             distinct(urgentStreams.stream().flatMap(stream -> shard.sources(stream).stream())));
                 }
                 if (isSingle && tier.upload.hasClaimed()) {
-                    lookForStrays();
+                    findStrays();
                 }
             }
             return this;
         });
     }
 
-    private void lookForStrays() {
+    private void findStrays() {
         StrayCopies known = strays;
         if (known == null) {
             Set<StreamObjects> suspects = new HashSet<>(tier.recorded());
@@ -567,7 +567,7 @@ public final class TierSync {
             strays = known;
         }
         try {
-            known.look();
+            known.check();
         } catch (IOException e) {
             LOG.debug("the tier's other streams are looked at later: {}", e.getMessage());
         }
@@ -593,8 +593,8 @@ public final class TierSync {
                 LOG.warn("{}", found);
             }
             lacking = found;
-        } catch (IOException away) {
-            LOG.debug("the store is tried later: {}", away.getMessage());
+        } catch (IOException unreachable) {
+            LOG.debug("the store is tried later: {}", unreachable.getMessage());
         }
         trialAtNs = clock.monotonicNs() + TRIAL_NS;
     }

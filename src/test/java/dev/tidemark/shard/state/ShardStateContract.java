@@ -139,7 +139,7 @@ abstract class ShardStateContract {
         assertEquals(created.id(), found.id());
         assertEquals(created.createdMs(), found.createdMs());
         assertEquals(changed.settings(), found.settings());
-        assertEquals(1, state.found().listing().streams().get(0).revision());
+        assertEquals(1, state.opened().listing().streams().get(0).revision());
     }
 
     @Test

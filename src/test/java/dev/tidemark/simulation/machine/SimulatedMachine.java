@@ -290,7 +290,7 @@ public final class SimulatedMachine implements Machine, Network {
     }
 
     @Override
-    public ReadLimits pace() {
+    public ReadLimits limits() {
         return isSmall ? new ReadLimits(64, 16 << 10, 16, 8 << 10, 8, 1, 1_000) : ReadLimits.DEFAULT;
     }
 

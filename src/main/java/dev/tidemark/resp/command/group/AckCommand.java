@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** {@code XACK key group id …}, for all requests of a pipeline with one wait for the disk. */
 public final class AckCommand {
-    private final Reply answer;
+    private final Reply reply;
     private final Groups groups;
     private final NamedGroup group;
 
@@ -31,26 +31,26 @@ public final class AckCommand {
     /** The ids that weren't pending. */
     private final List<Position> ignored = new ArrayList<>();
 
-    private AckCommand(Reply answer, Groups groups) {
-        this.answer = answer;
+    private AckCommand(Reply reply, Groups groups) {
+        this.reply = reply;
         this.groups = groups;
-        group = NamedGroup.at(1, answer, groups, Right.CONSUME);
-        answer.requests.forEach(this::parse);
+        group = NamedGroup.at(1, reply, groups, Right.CONSUME);
+        reply.requests.forEach(this::parse);
     }
 
     /**
      * Runs the command. In a transaction, the new entries are stored first. So a fault may repeat the work for an entry, but never loses that work's results.
      */
-    public static Future<Void> run(Reply answer, CommandPorts ports, WritePorts writing) {
-        Transaction transaction = answer.transaction();
+    public static Future<Void> run(Reply reply, CommandPorts ports, WritePorts writing) {
+        Transaction transaction = reply.transaction();
         if (transaction == null) {
-            return new AckCommand(answer, writing.groups()).run();
+            return new AckCommand(reply, writing.groups()).run();
         }
-        return answer.then(AddCommand.storeAllOf(transaction, answer, ports, writing), ended -> {
+        return reply.then(AddCommand.storeAllOf(transaction, reply, ports, writing), ended -> {
             if (transaction.lacksEntries) {
                 throw ErrorReply.error("nothing was acknowledged, because an XADD of this transaction has failed");
             }
-            return new AckCommand(answer, writing.groups()).run();
+            return new AckCommand(reply, writing.groups()).run();
         });
     }
 
@@ -69,11 +69,11 @@ public final class AckCommand {
 
     private Future<Void> run() {
         Future<?> settled = ids.isEmpty() ? group.find() : settleFrom(0);
-        return answer.with(CommandPorts.orIfAbsent(settled.map(true), false), exists -> {
+        return reply.with(CommandPorts.orIfAbsent(settled.map(true), false), exists -> {
             if (exists) {
                 write();
             } else {
-                answer.requests.forEach(each -> answer.out.number(0));
+                reply.requests.forEach(each -> reply.out.number(0));
             }
         });
     }
@@ -93,7 +93,7 @@ public final class AckCommand {
         int id = ids.size();
         int passed = ignored.size();
         for (int r = counts.length - 1; r >= 0; r--) {
-            int own = errors.get(r) == null ? answer.requests.get(r).count() - 3 : 0;
+            int own = errors.get(r) == null ? reply.requests.get(r).count() - 3 : 0;
             for (int i = 0; i < own; i++) {
                 id--;
                 if (passed > 0 && ignored.get(passed - 1).equals(ids.get(id))) {
@@ -106,9 +106,9 @@ public final class AckCommand {
         for (int r = 0; r < counts.length; r++) {
             ErrorReply error = errors.get(r);
             if (error == null) {
-                answer.out.number(counts[r]);
+                reply.out.number(counts[r]);
             } else {
-                answer.out.error(error);
+                reply.out.error(error);
             }
         }
     }

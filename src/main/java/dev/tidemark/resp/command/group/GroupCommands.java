@@ -69,12 +69,12 @@ public final class GroupCommands {
     }
 
     /** {@code XGROUP CREATE key group id [MKSTREAM] [ENTRIESREAD n]}. */
-    public Future<Void> create(Reply answer) {
-        Request request = answer.request;
+    public Future<Void> create(Reply reply) {
+        Request request = reply.request;
         boolean makesStream = makesStream(request, true);
         StreamName stream = Client.name(request.word(KEY));
-        answer.client.must(Right.CONSUME, stream);
-        return answer.then(ports.keyspace().names().has(stream), exists -> {
+        reply.client.must(Right.CONSUME, stream);
+        return reply.then(ports.keyspace().names().has(stream), exists -> {
             if (!exists && !makesStream) {
                 throw noKey();
             }
@@ -84,55 +84,55 @@ public final class GroupCommands {
             Start start = start(request, EntryId::exact);
             GroupId id = new GroupId(stream, Request.exactText(request.word(GROUP)));
             if (!exists) {
-                answer.client.must(Right.WRITE, stream);
+                reply.client.must(Right.WRITE, stream);
             }
             Future<Void> there =
                     exists ? Future.succeededFuture() : writing.writes().create(stream);
-            return answer.with(
+            return reply.with(
                     there.compose(made -> groups.put(id, start, GroupSettings.OF_REDIS, Groups.Existing.KEEP)), put -> {
                         if (!put.created()) {
                             throw new ErrorReply("BUSYGROUP Consumer Group name already exists");
                         }
-                        answer.out.word("OK");
+                        reply.out.word("OK");
                     });
         });
     }
 
     /** {@code XGROUP SETID key group id [ENTRIESREAD n]}. */
-    public Future<Void> move(Reply answer) {
-        Request request = answer.request;
+    public Future<Void> move(Reply reply) {
+        Request request = reply.request;
         var unused = makesStream(request, false);
-        Future<?> moved = change(answer, Right.MANAGE, id -> {
+        Future<?> moved = change(reply, Right.MANAGE, id -> {
             if (request.count() > CREATE_WORDS_MAX - 1) {
                 throw Command.wrongPart(request);
             }
             return groups.move(id, start(request, EntryId::orSign));
         });
-        return answer.with(moved, info -> answer.out.word("OK"));
+        return reply.with(moved, info -> reply.out.word("OK"));
     }
 
     /** {@code XGROUP DESTROY key group}. */
-    public Future<Void> destroy(Reply answer) {
-        NamedGroup group = NamedGroup.at(KEY, answer, groups, Right.MANAGE);
+    public Future<Void> destroy(Reply reply) {
+        NamedGroup group = NamedGroup.at(KEY, reply, groups, Right.MANAGE);
         Future<Integer> deleted = group.call(groups::delete)
                 .map(1)
                 .recover(failure ->
                         NamedGroup.lacksGroup(failure) ? Future.succeededFuture(0) : Future.failedFuture(failure));
-        return answer.with(group.orElse(GroupCommands::noKey, deleted), count -> answer.out.number(count));
+        return reply.with(group.orElse(GroupCommands::noKey, deleted), count -> reply.out.number(count));
     }
 
     /** {@code XGROUP CREATECONSUMER key group consumer}. */
-    public Future<Void> addConsumer(Reply answer) {
-        return answer.with(
-                change(answer, Right.CONSUME, id -> groups.addConsumer(id, consumer(answer.request, ARGUMENT))),
-                added -> answer.out.number(added ? 1 : 0));
+    public Future<Void> addConsumer(Reply reply) {
+        return reply.with(
+                change(reply, Right.CONSUME, id -> groups.addConsumer(id, consumer(reply.request, ARGUMENT))),
+                added -> reply.out.number(added ? 1 : 0));
     }
 
     /** {@code XGROUP DELCONSUMER key group consumer}. */
-    public Future<Void> removeConsumer(Reply answer) {
-        return answer.with(
-                change(answer, Right.CONSUME, id -> groups.removeConsumer(id, consumer(answer.request, ARGUMENT))),
-                answer.out::number);
+    public Future<Void> removeConsumer(Reply reply) {
+        return reply.with(
+                change(reply, Right.CONSUME, id -> groups.removeConsumer(id, consumer(reply.request, ARGUMENT))),
+                reply.out::number);
     }
 
     /** @throws dev.tidemark.event.id.Problem if no consumer can have the name */
@@ -142,8 +142,8 @@ public final class GroupCommands {
         return name;
     }
 
-    private <T> Future<T> change(Reply answer, Right right, Function<GroupId, Future<T>> call) {
-        NamedGroup group = NamedGroup.at(KEY, answer, groups, right);
+    private <T> Future<T> change(Reply reply, Right right, Function<GroupId, Future<T>> call) {
+        NamedGroup group = NamedGroup.at(KEY, reply, groups, right);
         return group.orElse(GroupCommands::noKey, group.parseAndCall(call));
     }
 }

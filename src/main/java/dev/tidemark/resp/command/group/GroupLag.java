@@ -33,15 +33,15 @@ public record GroupLag(@Nullable Long read, @Nullable Long lag) {
     }
 
     /** Computes the lags of some groups in their order. Only one sample is on the heap at a time. */
-    public static Future<List<GroupLag>> ofAll(Reply answer, Entries entries, List<GroupInfo> groups) {
+    public static Future<List<GroupLag>> ofAll(Reply reply, Entries entries, List<GroupInfo> groups) {
         Promise<List<GroupLag>> done = Promise.promise();
-        answer.countRetained(GROUP_BYTES * groups.size());
-        next(answer, entries, groups, new ArrayList<>(), done);
+        reply.countRetained(GROUP_BYTES * groups.size());
+        next(reply, entries, groups, new ArrayList<>(), done);
         return done.future();
     }
 
     private static void next(
-            Reply answer, Entries entries, List<GroupInfo> groups, List<GroupLag> lags, Promise<List<GroupLag>> done) {
+            Reply reply, Entries entries, List<GroupInfo> groups, List<GroupLag> lags, Promise<List<GroupLag>> done) {
         if (lags.size() == groups.size()) {
             done.complete(lags);
             return;
@@ -51,9 +51,9 @@ public record GroupLag(@Nullable Long read, @Nullable Long lag) {
         while (!hasSamePosition(groups.get(same), group)) {
             same++;
         }
-        answer.on(same < lags.size() ? Future.succeededFuture(lags.get(same)) : of(entries, group), done, lag -> {
+        reply.on(same < lags.size() ? Future.succeededFuture(lags.get(same)) : of(entries, group), done, lag -> {
             lags.add(lag);
-            answer.later(done, () -> next(answer, entries, groups, lags, done));
+            reply.later(done, () -> next(reply, entries, groups, lags, done));
         });
     }
 
@@ -66,12 +66,12 @@ public record GroupLag(@Nullable Long read, @Nullable Long lag) {
 
     /** Computes one group's lag. Never fails. */
     static Future<GroupLag> of(Entries entries, GroupInfo group) {
-        GroupLag told = new GroupLag(group.read(), group.behind());
+        GroupLag reported = new GroupLag(group.read(), group.behind());
         if (group.behind() != null) {
-            return withoutDeleted(entries, group, group.behind()).otherwise(told);
+            return withoutDeleted(entries, group, group.behind()).otherwise(reported);
         }
         if (group.behindMs() == null) {
-            return Future.succeededFuture(told);
+            return Future.succeededFuture(reported);
         }
         StreamName stream = group.id().stream();
         Sample sample = new Sample();
@@ -82,7 +82,7 @@ public record GroupLag(@Nullable Long read, @Nullable Long lag) {
                             : sample.estimate(seam, group.tally().passed());
                     return new GroupLag(Math.max(0, seam.appended() - lag), lag);
                 }))
-                .otherwise(group.behindMs() > 0 ? new GroupLag(group.tally().passed(), 1L) : told);
+                .otherwise(group.behindMs() > 0 ? new GroupLag(group.tally().passed(), 1L) : reported);
     }
 
     /** Subtracts deleted entries from the lag. The group may have passed some of them without storing its position, so a short lag is counted exactly. */

@@ -155,8 +155,8 @@ public final class GroupReadCommand {
             if (key.isDue) {
                 key.isDue = false;
                 int next = i + 1;
-                when(key.poll(bytesLeft, keys.size() == 1 && unblock != null ? waitMs() : 0), looked -> {
-                    if (goesOn(key, looked)) {
+                when(key.poll(bytesLeft, keys.size() == 1 && unblock != null ? waitMs() : 0), checked -> {
+                    if (goesOn(key, checked)) {
                         pollNext(next, key.isInReply() && !keep(key) ? 0 : bytesLeft - key.bytes());
                     }
                 });

@@ -17,7 +17,7 @@ import java.util.function.IntConsumer;
 
 /** A reply that may be large, and whose content is already in memory. It is sent piece by piece, as fast as the client reads. */
 final class LongReply {
-    private final Reply answer;
+    private final Reply reply;
     private final List<Part> parts = new ArrayList<>();
 
     /** The next item: its part, and its index there. */
@@ -34,14 +34,14 @@ final class LongReply {
         void write(Chunk chunk, int i, ReplyWriter out);
     }
 
-    LongReply(Reply answer) {
-        this.answer = answer;
+    LongReply(Reply reply) {
+        this.reply = reply;
     }
 
     /** Adds a small part, which is written in one step. */
     @CanIgnoreReturnValue
     LongReply add(Consumer<ReplyWriter> write) {
-        parts.add(new Part(1, only -> write.accept(answer.out)));
+        parts.add(new Part(1, only -> write.accept(reply.out)));
         return this;
     }
 
@@ -49,7 +49,7 @@ final class LongReply {
     @CanIgnoreReturnValue
     <T> LongReply each(List<T> values, BiConsumer<T, ReplyWriter> write) {
         bytes += 200L * values.size();
-        parts.add(new Part(values.size(), i -> write.accept(values.get(i), answer.out)));
+        parts.add(new Part(values.size(), i -> write.accept(values.get(i), reply.out)));
         return this;
     }
 
@@ -69,31 +69,31 @@ final class LongReply {
 
         kept.addAll(events);
         for (Slice slice : events) {
-            parts.add(new Part(slice.count(), i -> form.write(slice.chunk(), slice.from() + i, answer.out)));
+            parts.add(new Part(slice.count(), i -> form.write(slice.chunk(), slice.from() + i, reply.out)));
         }
         return this;
     }
 
     /** Writes the reply. Fails if the reply is large, and there is no room for it. */
     Future<Void> write() {
-        answer.admit(bytes + Slice.jsonBytes(kept));
+        reply.admit(bytes + Slice.jsonBytes(kept));
         return writeAdmitted();
     }
 
     /** Writes the reply without checking for room, because its entries were admitted while they could still be withdrawn. */
     Future<Void> writeAdmitted() {
         Promise<Void> done = Promise.promise();
-        answer.countRetained(bytes + Pinned.bytes(kept));
+        reply.countRetained(bytes + Pinned.bytes(kept));
         goOn(done);
         return done.future();
     }
 
     private void goOn(Promise<Void> done) {
-        int pieceBytes = answer.pieceBytes() / 2;
+        int pieceBytes = reply.pieceBytes() / 2;
         for (; part < parts.size(); part++, item = 0) {
             for (Part current = parts.get(part); item < current.items; item++) {
-                if (answer.out.length() >= pieceBytes) {
-                    answer.flush(done, () -> goOn(done));
+                if (reply.out.length() >= pieceBytes) {
+                    reply.flush(done, () -> goOn(done));
                     return;
                 }
                 current.write.accept(item);

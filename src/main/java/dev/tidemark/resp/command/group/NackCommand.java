@@ -18,11 +18,11 @@ public final class NackCommand {
 
     private NackCommand() {}
 
-    public static Future<Void> run(Reply answer, Groups groups) {
-        NamedGroup group = NamedGroup.at(1, answer, groups, Right.CONSUME);
-        return answer.with(
-                group.orNoGroup(group.parseAndCall(id -> groups.release(id, parse(answer.request)))),
-                released -> answer.out.number(released));
+    public static Future<Void> run(Reply reply, Groups groups) {
+        NamedGroup group = NamedGroup.at(1, reply, groups, Right.CONSUME);
+        return reply.with(
+                group.orNoGroup(group.parseAndCall(id -> groups.release(id, parse(reply.request)))),
+                released -> reply.out.number(released));
     }
 
     private static Release parse(Request request) {

@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /** A group as a command names it. The words may be invalid as names, or may name a stream that the client may not know of. */
 final class NamedGroup {
-    private final Reply answer;
+    private final Reply reply;
     private final Groups groups;
     private final byte[] key;
     private final byte[] group;
     private final Right right;
 
     /** @param right the right that the command needs */
-    NamedGroup(Reply answer, Groups groups, byte[] key, byte[] group, Right right) {
-        this.answer = answer;
+    NamedGroup(Reply reply, Groups groups, byte[] key, byte[] group, Right right) {
+        this.reply = reply;
         this.groups = groups;
         this.key = key;
         this.group = group;
@@ -36,8 +36,8 @@ final class NamedGroup {
     }
 
     /** Creates the group whose key is at this index of the request, followed by the group's name. */
-    static NamedGroup at(int word, Reply answer, Groups groups, Right right) {
-        return new NamedGroup(answer, groups, answer.request.word(word), answer.request.word(word + 1), right);
+    static NamedGroup at(int word, Reply reply, Groups groups, Right right) {
+        return new NamedGroup(reply, groups, reply.request.word(word), reply.request.word(word + 1), right);
     }
 
     /** Runs a call if the client has the right. Fails as {@link Groups} does, also for invalid names. */
@@ -61,7 +61,7 @@ final class NamedGroup {
         if (stream == null) {
             throw Problem.notFound("no stream has such a name");
         }
-        answer.client.must(right, stream);
+        reply.client.must(right, stream);
         return stream;
     }
 
