@@ -2,12 +2,12 @@ package dev.tidemark.cluster;
 
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.util.function.Supplier;
 
 /**
@@ -21,14 +21,10 @@ import java.util.function.Supplier;
 public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe probe) {
     public static Future<HeartbeatThread> start(Vertx own, Vertx main, Supplier<Probe> probe) {
         Promise<HeartbeatThread> started = CallerContext.of(main).promise();
-        newContext(own)
+        VertxContexts.create(own)
                 .runOnContext(there ->
                         started.complete(new HeartbeatThread(own, main, new VertxLoops(own).loop(), probe.get())));
         return started.future();
-    }
-
-    private static Context newContext(Vertx vertx) {
-        return ((VertxInternal) vertx).createEventLoopContext();
     }
 
     /** Returns a probe that callers on the main instance can use. */
@@ -45,7 +41,7 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
      * the results come back on the heartbeat thread.
      */
     public ShardHost calling(ShardHost host) {
-        Context there = newContext(main);
+        Context there = VertxContexts.create(main);
         return new ShardHost() {
             private Future<Void> call(Supplier<Future<Void>> task) {
                 Promise<Void> done = Promise.promise();

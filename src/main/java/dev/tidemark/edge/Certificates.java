@@ -1,5 +1,6 @@
 package dev.tidemark.edge;
 
+import dev.tidemark.runtime.VertxNetwork;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.ClientAuth;
 import io.vertx.core.net.NetServerOptions;
@@ -7,7 +8,6 @@ import io.vertx.core.net.OpenSSLEngineOptions;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ServerSSLOptions;
-import io.vertx.core.net.impl.KeyStoreHelper;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -48,7 +48,7 @@ public record Certificates(
         try {
             KeyStore store = pair().loadKeyStore(vertx);
             String alias = store.aliases().nextElement();
-            PrivateKey secret = (PrivateKey) store.getKey(alias, KeyStoreHelper.DUMMY_PASSWORD.toCharArray());
+            PrivateKey secret = (PrivateKey) store.getKey(alias, VertxNetwork.pemKeyPassword());
             Signature proof = Signature.getInstance(
                     switch (secret.getAlgorithm()) {
                         case "RSA" -> "SHA256withRSA";

@@ -25,12 +25,12 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.VertxBuffers;
 import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.Search;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -251,7 +251,7 @@ final class ReadRoutes {
         }
         // A stored payload must never act as one of our pages, so this policy lets browsers run nothing in it.
         headers.set("content-security-policy", "default-src 'none'; sandbox");
-        exchange.respondWith(200, type, BufferInternal.buffer(Unpooled.wrappedBuffer(body)));
+        exchange.respondWith(200, type, VertxBuffers.wrap(Unpooled.wrappedBuffer(body)));
     }
 
     /** Returns the exact bytes of one field of an adopted stream's entry. */

@@ -7,11 +7,11 @@ import dev.tidemark.event.time.TimeText;
 import dev.tidemark.ingest.body.BodyFormat;
 import dev.tidemark.ingest.body.Gunzip;
 import dev.tidemark.runtime.HeapRoom;
+import dev.tidemark.runtime.VertxBuffers;
 import dev.tidemark.runtime.Workers;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -102,7 +102,7 @@ final class BodyReading {
 
     /** The bytes of a body, copied only if they don't fill their array. */
     private static byte[] bytes(Buffer body) {
-        ByteBuf held = ((BufferInternal) body).getByteBuf();
+        ByteBuf held = VertxBuffers.view(body);
         boolean fills = held.hasArray() && held.arrayOffset() == 0 && held.array().length == held.readableBytes();
         return fills ? held.array() : body.getBytes();
     }

@@ -11,11 +11,11 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.HashMap;
@@ -214,7 +214,7 @@ public final class LinkedShards implements Shards {
             }
         });
         return links.computeIfAbsent(url, to -> {
-            Context own = ((VertxInternal) vertx).createEventLoopContext();
+            Context own = VertxContexts.create(vertx);
             OutgoingLink link = new OutgoingLink(own, to, locations, metrics, ports.clock());
             link.dial(ports.dialer());
             return link;

@@ -22,7 +22,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.net.NetSocketInternal;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.NetServerOptions;
 import io.vertx.core.net.NetSocket;
@@ -166,7 +165,7 @@ public final class RespEdge extends VerticleBase {
         SocketAddress remote = socket.remoteAddress();
         String address = remote == null ? "" : String.valueOf(remote.hostAddress());
         Client client = new Client(NUMBERS.incrementAndGet(), address, parts.access);
-        RespConnection connection = new RespConnection((NetSocketInternal) socket, client, common);
+        RespConnection connection = new RespConnection(socket, client, common);
         if (stopping) {
             connection.refuse(new ErrorReply("TRYAGAIN the server is stopping; connect again"));
             return;

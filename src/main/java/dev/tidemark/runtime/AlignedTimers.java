@@ -2,8 +2,8 @@ package dev.tidemark.runtime;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.vertx.core.Context;
-import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Timers for recurring work. They fire at whole multiples of their periods, so those of one event loop fire together. Waking a thread costs more than most of
@@ -19,15 +19,16 @@ public final class AlignedTimers {
      */
     @CanIgnoreReturnValue
     public static Runnable next(Context context, long periodMs, Runnable task) {
-        ContextInternal there = (ContextInternal) context;
+        BooleanSupplier closed = VertxContexts.closedCheck(context);
+        var loop = VertxContexts.nettyLoop(context);
         long periodNs = TimeUnit.MILLISECONDS.toNanos(periodMs);
         Runnable unlessEnded = () -> {
-            if (!there.closeFuture().isClosed()) {
-                there.dispatch(due -> task.run());
+            if (!closed.getAsBoolean()) {
+                VertxContexts.dispatch(context, task);
             }
         };
-        long inNs = periodNs - Math.floorMod(there.nettyEventLoop().ticker().nanoTime(), periodNs);
-        var timer = there.nettyEventLoop().schedule(unlessEnded, inNs, TimeUnit.NANOSECONDS);
+        long inNs = periodNs - Math.floorMod(loop.ticker().nanoTime(), periodNs);
+        var timer = loop.schedule(unlessEnded, inNs, TimeUnit.NANOSECONDS);
         return () -> timer.cancel(false);
     }
 }

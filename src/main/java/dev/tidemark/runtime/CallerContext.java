@@ -3,7 +3,6 @@ package dev.tidemark.runtime;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
 
 /** Creates promises whose futures complete on the caller's context. */
 public interface CallerContext {
@@ -21,7 +20,7 @@ public interface CallerContext {
         return new CallerContext() {
             @Override
             public <T> Promise<T> promise() {
-                return ((ContextInternal) vertx.getOrCreateContext()).promise();
+                return VertxContexts.promise(vertx.getOrCreateContext());
             }
         };
     }

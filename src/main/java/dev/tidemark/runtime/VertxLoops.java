@@ -3,7 +3,6 @@ package dev.tidemark.runtime;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -26,7 +25,7 @@ public final class VertxLoops implements EventLoop.Current {
         if (!Context.isOnEventLoopThread()) {
             throw new IllegalStateException("this is done on an event loop, not on " + Thread.currentThread());
         }
-        return loops.computeIfAbsent(((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop(), this::here);
+        return loops.computeIfAbsent(VertxContexts.nettyLoop(vertx.getOrCreateContext()), this::here);
     }
 
     /**
@@ -34,8 +33,7 @@ public final class VertxLoops implements EventLoop.Current {
      * Ordinary queued tasks all run before that poll, for up to 100 ms, and would keep all clients waiting.
      */
     public static void runSlice(Context context, Runnable step) {
-        ContextInternal there = (ContextInternal) context;
-        TimeSlicer.add(there.nettyEventLoop(), () -> there.dispatch(v -> step.run()));
+        TimeSlicer.add(VertxContexts.nettyLoop(context), () -> VertxContexts.dispatch(context, step));
     }
 
     /** The event loop of a context. Tasks run in the order in which they were posted, from whichever thread. */
@@ -48,7 +46,7 @@ public final class VertxLoops implements EventLoop.Current {
 
             @Override
             public Runnable schedule(long delayMs, Runnable task) {
-                long timer = ((ContextInternal) context).setTimer(delayMs, due -> task.run());
+                long timer = VertxContexts.setTimer(context, delayMs, due -> task.run());
                 return () -> context.owner().cancelTimer(timer);
             }
 

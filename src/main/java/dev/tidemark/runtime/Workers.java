@@ -1,13 +1,13 @@
 package dev.tidemark.runtime;
 
 import dev.tidemark.event.id.Problem;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
-import io.vertx.core.internal.CloseFuture;
-import io.vertx.core.internal.ContextInternal;
 import java.util.concurrent.Callable;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 
 /** Runs work that blocks, or takes too long for an event loop. Any thread. */
 @FunctionalInterface
@@ -25,12 +25,13 @@ public interface Workers {
      * is when the caller's verticle or the server stops.
      */
     static Workers of(WorkerExecutor pool) {
-        CloseFuture opener = Vertx.currentContext() instanceof ContextInternal context ? context.closeFuture() : null;
+        Context opener = Vertx.currentContext();
+        BooleanSupplier openerClosed = opener == null ? () -> false : VertxContexts.closedCheck(opener);
         return new Workers() {
             @Override
             public <T> Future<T> call(Callable<T> blocking) {
                 // A pool that others share would take calls until the next garbage collection, which no seed fixes.
-                if (opener != null && opener.isClosed()) {
+                if (openerClosed.getAsBoolean()) {
                     return Future.failedFuture(stopping());
                 }
                 try {

@@ -51,6 +51,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.state.OpenedState;
@@ -73,7 +74,6 @@ import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,7 +158,7 @@ public final class Shard {
         opened = state.opened();
         CallerContext callers = CallerContext.of(vertx);
         liveLog = opened.live().liveLog();
-        loop = ((VertxInternal) vertx).createEventLoopContext();
+        loop = VertxContexts.create(vertx);
         options.blocks()
                 .apply(
                         new BlockGate(machine, loop, state.formats()),
@@ -310,7 +310,7 @@ public final class Shard {
     }
 
     private ShardGroups groups(MemoryPool memory, CallerContext callers) {
-        List<EventLoop> loops = Stream.generate(() -> VertxLoops.of(((VertxInternal) vertx).createEventLoopContext()))
+        List<EventLoop> loops = Stream.generate(() -> VertxLoops.of(VertxContexts.create(vertx)))
                 .limit(options.keepers())
                 .toList();
         ShardGroups all = new ShardGroups(journals, loops, callers, clock, memory.clients, memory.groupCounts);

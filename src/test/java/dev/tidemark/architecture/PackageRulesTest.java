@@ -40,8 +40,14 @@ import dev.tidemark.livelog.source.RedisSources;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.TakeOver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** The package table of ARCHITECTURE.md, who owns what, and who may ask for the time. */
 @AnalyzeClasses(packages = "dev.tidemark", importOptions = PackageRulesTest.WithoutTests.class)
@@ -377,6 +383,38 @@ class PackageRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.vertx.redis..", "redis.embedded..");
+
+    /**
+     * Vert.x may change its internals in any release, so an upgrade has to check these five classes. The rule searches the names in each class file, because
+     * ArchUnit's dependencies leave out some uses, such as the return type of a called method.
+     */
+    @ArchTest
+    static final ArchRule FEW_CLASSES_USE_THE_INTERNALS_OF_VERTX = classes()
+            .that()
+            .haveNameNotMatching("dev[.]tidemark[.](runtime[.]Vertx(Buffers|Contexts|Network)"
+                    + "|http[.]exchange[.]RequestDecoder|livelog[.]redis[.]WriteCoalescing)")
+            .should(new ArchCondition<>("use only the public API of Vert.x") {
+                private static final Pattern INTERNAL =
+                        Pattern.compile("io[/.]vertx[/.](\\w+[/.])*(impl|internal)[/.][\\w/.]+");
+
+                @Override
+                public void check(JavaClass user, ConditionEvents events) {
+                    INTERNAL.matcher(classFile(user))
+                            .results()
+                            .map(MatchResult::group)
+                            .distinct()
+                            .forEach(used ->
+                                    events.add(SimpleConditionEvent.violated(user, user.getName() + " uses " + used)));
+                }
+            });
+
+    private static String classFile(JavaClass type) {
+        try (InputStream file = type.getSource().orElseThrow().getUri().toURL().openStream()) {
+            return new String(file.readAllBytes(), StandardCharsets.ISO_8859_1);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     @ArchTest
     static final ArchRule ONLY_ARCHIVE_KNOWS_CHRONICLE = noClasses()

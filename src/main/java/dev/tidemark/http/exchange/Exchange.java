@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.VertxBuffers;
 import dev.tidemark.runtime.VertxLoops;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,7 +26,6 @@ import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.net.NetSocket;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -232,7 +232,7 @@ public final class Exchange {
 
     /** Responds with content that is the same for everybody. Clients may keep a copy, as {@code caching} says. */
     public void document(int status, CharSequence contentType, CharSequence caching, byte[] content) {
-        document(status, contentType, caching, BufferInternal.buffer(Unpooled.wrappedBuffer(content)));
+        document(status, contentType, caching, VertxBuffers.wrap(Unpooled.wrappedBuffer(content)));
     }
 
     /** Responds with content of which clients may keep a copy, as {@code caching} says. */
@@ -421,7 +421,7 @@ public final class Exchange {
     private static void send(ByteBuf bytes, Function<Buffer, Future<Void>> writing) {
         Future<Void> sent;
         try {
-            sent = writing.apply(BufferInternal.buffer(bytes));
+            sent = writing.apply(VertxBuffers.wrap(bytes));
         } catch (RuntimeException e) {
             bytes.release();
             throw e;

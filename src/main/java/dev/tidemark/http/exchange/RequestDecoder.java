@@ -14,6 +14,8 @@ import java.util.regex.Pattern;
 /**
  * Decodes a request only when the previous one has its response, and the client is reading its responses. The body of a request that has begun doesn't wait for
  * that.
+ *
+ * <p>It extends Vert.x's internal decoder, because Vert.x needs the header objects that this decoder makes, and has no public way to hold requests back.
  */
 public final class RequestDecoder extends VertxHttpRequestDecoder {
     /** Greatest size of a piece in which a body is passed on. */

@@ -22,10 +22,12 @@ import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.http.json.EventIterator;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.Vertx;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +77,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     private final Clock clock;
     private final Options terms;
     private final Runnable whenOver;
-    private final ContextInternal context = ContextInternal.current();
+    private final Context context = Vertx.currentContext();
 
     /** The events that were sent, and that the client hasn't acknowledged, released, postponed or rejected. */
     private final Set<Position> held = new HashSet<>();
@@ -234,7 +236,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     @Override
     public void drained() {
-        context.dispatch(this::takeIfFree);
+        VertxContexts.dispatch(context, this::takeIfFree);
     }
 
     /** Forgets the held events that have become due, or that another client has acknowledged. Otherwise the socket would stay full. */
@@ -257,7 +259,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     public boolean handleMessage(String type, Map<String, @Nullable Object> message) {
         boolean known = TYPES.contains(type);
         if (known) {
-            context.dispatch(() -> applyMessage(type, new GroupRequest(message)));
+            VertxContexts.dispatch(context, () -> applyMessage(type, new GroupRequest(message)));
         }
         return known;
     }
@@ -370,7 +372,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     @Override
     public void broken() {
-        context.dispatch(this::finish);
+        VertxContexts.dispatch(context, this::finish);
     }
 
     /** Ends the session without sending a message. Its events are due at once. */

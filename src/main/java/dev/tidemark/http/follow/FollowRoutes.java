@@ -22,11 +22,11 @@ import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.search.SieveCache;
+import io.vertx.core.Vertx;
 import io.vertx.core.http.ServerWebSocket;
-import io.vertx.core.http.impl.HttpUtils;
-import io.vertx.core.internal.ContextInternal;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.HashSet;
@@ -106,7 +106,7 @@ public final class FollowRoutes {
     }
 
     private static @Nullable String whatTheUpgradeLacks(Exchange exchange) {
-        if (!HttpUtils.canUpgradeToWebSocket(exchange.request)) {
+        if (!exchange.request.canUpgradeToWebSocket()) {
             return "this is a WebSocket; for a stream over plain HTTP use …/events with Accept: text/event-stream";
         }
         if (!"13".equals(exchange.request.getHeader("sec-websocket-version"))) {
@@ -213,7 +213,7 @@ public final class FollowRoutes {
                     backend.reads(),
                     backend.manyReads().idleMs(),
                     first.peer.backPressure.clients(),
-                    VertxLoops.of(ContextInternal.current().unwrap()));
+                    VertxLoops.of(VertxContexts.root(Vertx.currentContext())));
         }
         return parking;
     }

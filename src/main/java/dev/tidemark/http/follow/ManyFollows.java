@@ -19,8 +19,10 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
-import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,7 +52,7 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     private final FollowRoutes routes;
     private final Exchange exchange;
-    private final ContextInternal context = ContextInternal.current();
+    private final Context context = Vertx.currentContext();
     private final Parking parking;
     private final ConnectionScheduler scheduler;
 
@@ -88,7 +90,7 @@ final class ManyFollows implements ClientMessages.Receiver {
         if (!List.of("subscribe", "unsubscribe", "pause", "resume", "token").contains(type)) {
             return false;
         }
-        context.dispatch(() -> applyMessage(type, message));
+        VertxContexts.dispatch(context, () -> applyMessage(type, message));
         return true;
     }
 

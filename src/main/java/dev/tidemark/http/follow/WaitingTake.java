@@ -10,9 +10,11 @@ import dev.tidemark.group.Taken;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.group.GroupJson;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.VertxContexts;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.Vertx;
 import java.util.List;
 
 /** One take over HTTP, until its response. The take is withdrawn if its client disconnects or loses its right. Used on the connection's event loop. */
@@ -46,8 +48,8 @@ final class WaitingTake {
         if (take.waitMs() > 0) {
             // A killed client looks like one that has only closed its sending side. Netty reports that outside the
             // Vert.x context.
-            ContextInternal context = ContextInternal.current();
-            exchange.onInputEnd = () -> context.dispatch(this::withdraw);
+            Context context = Vertx.currentContext();
+            exchange.onInputEnd = () -> VertxContexts.dispatch(context, this::withdraw);
         }
         exchange.onResult(calls.once(this::call), result -> {
             whenOver.run();

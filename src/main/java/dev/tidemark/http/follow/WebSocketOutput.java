@@ -12,6 +12,7 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -23,7 +24,6 @@ import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtensionDecod
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
-import io.vertx.core.internal.http.WebSocketInternal;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.List;
@@ -71,7 +71,7 @@ final class WebSocketOutput implements ConnectionOutput {
         this.encodings = encodings;
         timeouts = options.timeouts();
         compression = options.webSocketCompression();
-        channel = ((WebSocketInternal) socket).channelHandlerContext();
+        channel = VertxNetwork.handlerContext(socket);
         pingedNs = clock.monotonicNs();
         pulse = TcpLiveness.of(channel.channel(), timeouts.pingMs(), timeouts.pongMs(), pingedNs);
         channel.channel().config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);

@@ -3,6 +3,7 @@ package dev.tidemark.http.forward;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.runtime.VertxNetwork;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -11,7 +12,6 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.impl.ConnectionBase;
 import java.net.ConnectException;
 
 /** Opens links: asks a node's port for other nodes to switch protocols, with the secret and the trust of a forwarded request. Any thread. */
@@ -65,6 +65,6 @@ public final class LinkDialer implements Dialer {
             return Future.failedFuture("it refuses a link with status " + response.statusCode());
         }
         return Future.succeededFuture(new TcpLink(
-                response.netSocket(), ((ConnectionBase) response.request().connection()).channel()));
+                response.netSocket(), VertxNetwork.channel(response.request().connection())));
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.http.forward;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.DuplexChannel;
@@ -14,8 +15,6 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
-import io.vertx.core.net.impl.ConnectionBase;
-import io.vertx.core.net.impl.VertxConnection;
 import java.net.ConnectException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -87,7 +86,7 @@ final class NodeConnections {
             }
             track(endpoint, onward.connection());
             // A response that ended while its client was reading slowly may have left the pooled connection paused.
-            ((VertxConnection) onward.connection()).doResume();
+            VertxNetwork.resume(onward.connection());
             onward.setMethod(exchange.request.method())
                     .setURI(exchange.target.inAscii())
                     .exceptionHandler(NodeConnections::broke);
@@ -96,7 +95,7 @@ final class NodeConnections {
     }
 
     private static void track(Endpoint endpoint, HttpConnection connection) {
-        Channel channel = ((ConnectionBase) connection).channel();
+        Channel channel = VertxNetwork.channel(connection);
         if (endpoint.open.add(channel)) {
             var unused = channel.closeFuture().addListener(closed -> endpoint.open.remove(channel));
             connection.exceptionHandler(NodeConnections::broke);
@@ -105,7 +104,7 @@ final class NodeConnections {
 
     /** Closes the sending side of a connection. The response still comes. */
     static void endOutput(HttpConnection connection) {
-        var unused = ((DuplexChannel) ((ConnectionBase) connection).channel()).shutdownOutput();
+        var unused = ((DuplexChannel) VertxNetwork.channel(connection)).shutdownOutput();
     }
 
     static void broke(Throwable failure) {

@@ -8,9 +8,9 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.Seam;
+import dev.tidemark.runtime.VertxBuffers;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.buffer.Buffer;
-import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -244,7 +244,7 @@ public final class JsonOut {
 
     /** The written bytes, not copied. Write nothing into this object afterwards. */
     public Buffer buffer() {
-        return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes, 0, length));
+        return VertxBuffers.wrap(Unpooled.wrappedBuffer(bytes, 0, length));
     }
 
     @Override

@@ -2,11 +2,11 @@ package dev.tidemark.livelog.process;
 
 import dev.tidemark.livelog.redis.RedisAddress;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -80,10 +80,9 @@ public final class ChildRedis {
      * @param onRestart called on an event loop each time when the child had died and responds again
      */
     public static Future<ChildRedis> start(Vertx vertx, Settings settings, Clock clock, Runnable onRestart) {
-        Context context = ((VertxInternal) vertx).createEventLoopContext();
+        Context context = VertxContexts.create(vertx);
         ChildProcess process = new ChildProcess(vertx, settings, clock);
-        Promise<ChildRedis> started =
-                ((VertxInternal) vertx).getOrCreateContext().promise();
+        Promise<ChildRedis> started = VertxContexts.promise(vertx.getOrCreateContext());
         context.runOnContext(none -> vertx.executeBlocking(() -> process.ensure(null), false)
                 .map(running -> {
                     ChildRedis child = new ChildRedis(vertx, context, process, clock, onRestart, running);
@@ -181,7 +180,7 @@ public final class ChildRedis {
 
     /** Shuts the child down. Completes when its process has ended, within the stop timeout and a few seconds. */
     public Future<Void> stop() {
-        Promise<Void> stopped = ((VertxInternal) vertx).getOrCreateContext().promise();
+        Promise<Void> stopped = VertxContexts.promise(vertx.getOrCreateContext());
         context.runOnContext(none -> {
             stopping = true;
             process.giveUp();

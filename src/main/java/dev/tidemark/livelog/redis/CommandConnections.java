@@ -3,11 +3,11 @@ package dev.tidemark.livelog.redis;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.VertxInternal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,12 +55,12 @@ final class CommandConnections {
         Slot slot = slots.stream()
                 .min(Comparator.comparingInt(one -> one.calls.get()))
                 .orElseThrow();
-        ContextInternal caller = ((VertxInternal) vertx).getOrCreateContext();
+        Context caller = vertx.getOrCreateContext();
         if (slot.calls.incrementAndGet() > settings.commandsMax()) {
             slot.calls.decrementAndGet();
-            return caller.failedFuture(new LiveLogException(Kind.NOT_SENT, "too many reads of Redis at once"));
+            return VertxContexts.failed(caller, new LiveLogException(Kind.NOT_SENT, "too many reads of Redis at once"));
         }
-        Promise<T> promise = caller.promise();
+        Promise<T> promise = VertxContexts.promise(caller);
         slot.context.runOnContext(none -> slot.link().compose(command).onComplete(done -> {
             slot.calls.decrementAndGet();
             boolean typed = done.succeeded() || done.cause() instanceof RuntimeException;
@@ -71,7 +71,7 @@ final class CommandConnections {
 
     /** One connection on an event loop of its own, or the attempt to make one. */
     private final class Slot {
-        private final ContextInternal context = ((VertxInternal) vertx).createEventLoopContext();
+        private final Context context = VertxContexts.create(vertx);
         /** Number of calls in flight; any thread. */
         private final AtomicInteger calls = new AtomicInteger();
 
@@ -82,7 +82,7 @@ final class CommandConnections {
 
         Future<RedisRanges> link() {
             if (closed) {
-                return context.failedFuture(new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
+                return VertxContexts.failed(context, new LiveLogException(Kind.NOT_SENT, "the live log is closed"));
             }
             boolean broken = link.succeeded() && !link.result().link.isOpen();
             boolean retry =

@@ -1,8 +1,9 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.runtime.VertxContexts;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.Redis;
@@ -18,9 +19,9 @@ record DedicatedConnection(Redis client, RedisConnection connection) {
      * @param timeoutMs longest silence of Redis while a command awaits its response
      */
     static Future<DedicatedConnection> open(
-            ContextInternal context, RedisSettings settings, long timeoutMs, ProtocolVersion protocol) {
+            Context context, RedisSettings settings, long timeoutMs, ProtocolVersion protocol) {
         RedisAddress address = settings.address();
-        Promise<Redis> made = context.promise();
+        Promise<Redis> made = VertxContexts.promise(context);
         address.forClient(context)
                 .map(readable -> Redis.createClient(
                         context.owner(),
@@ -33,7 +34,7 @@ record DedicatedConnection(Redis client, RedisConnection connection) {
                 .timeout(settings.connectMs(), TimeUnit.MILLISECONDS)
                 .recover(failure -> {
                     made.future().onSuccess(Redis::close);
-                    return context.failedFuture(RedisErrors.ofConnect(failure, address));
+                    return VertxContexts.failed(context, RedisErrors.ofConnect(failure, address));
                 });
     }
 

@@ -6,6 +6,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.entry.Digits;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.redis.client.Command;
@@ -94,8 +95,8 @@ final class PackQueue {
 
     Future<Void> append(byte[] key, NewEntries entries) {
         if (link.isShut()) {
-            return link.context()
-                    .failedFuture(new LiveLogException(Kind.NOT_SENT, "the connection to Redis is closed"));
+            return VertxContexts.failed(
+                    link.context(), new LiveLogException(Kind.NOT_SENT, "the connection to Redis is closed"));
         }
         long bytes = 0;
         for (Block pack : entries.packs()) {
@@ -105,7 +106,7 @@ final class PackQueue {
             // If the link has no room for this one, it must not refuse the others.
             send();
         }
-        Promise<Void> response = link.context().promise();
+        Promise<Void> response = VertxContexts.promise(link.context());
         waiting.add(new Append(key, entries, response));
         waitingBytes += bytes;
         if (inFlight == 0 || waitingBytes >= WAITING_BYTES_MAX) {

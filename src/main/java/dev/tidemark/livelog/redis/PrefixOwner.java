@@ -4,6 +4,7 @@ import dev.tidemark.livelog.LiveLog.Predecessor;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.redis.client.Command;
@@ -613,7 +614,7 @@ public final class PrefixOwner {
 
         @Override
         public Future<Void> within(long ms, Future<Void> step) {
-            Promise<Void> here = link.context().promise();
+            Promise<Void> here = VertxContexts.promise(link.context());
             step.onComplete(here);
             return here.future().timeout(ms, TimeUnit.MILLISECONDS);
         }

@@ -5,7 +5,6 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.RedisConnection;
@@ -83,7 +82,7 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     private Future<Response> ask(Vertx vertx, RedisSettings settings) {
         RedisAddress server = settings.address();
         Future<DedicatedConnection> opened = DedicatedConnection.open(
-                ((VertxInternal) vertx).getOrCreateContext(), settings, settings.connectMs(), ProtocolVersion.RESP2);
+                vertx.getOrCreateContext(), settings, settings.connectMs(), ProtocolVersion.RESP2);
         return opened.map(DedicatedConnection::connection)
                 .compose(connection -> isCluster()
                         ? ofSlot(connection, settings.keys().owner())

@@ -1,7 +1,9 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.runtime.VertxContexts;
+import dev.tidemark.runtime.VertxNetwork;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
-import io.vertx.core.internal.ContextInternal;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLDecoder;
@@ -193,10 +195,10 @@ public record RedisAddress(
     }
 
     /** The same Redis with a host that the Redis client can read: a name with {@code _} is looked up here. */
-    Future<RedisAddress> forClient(ContextInternal context) {
+    Future<RedisAddress> forClient(Context context) {
         return host.contains("_")
-                ? context.owner().nameResolver().resolve(host).map(found -> at(found.getHostAddress(), port, null))
-                : context.succeededFuture(this);
+                ? VertxNetwork.resolve(context.owner(), host).map(found -> at(found.getHostAddress(), port, null))
+                : VertxContexts.succeeded(context, this);
     }
 
     /** A Redis without password on a Unix socket. */

@@ -17,6 +17,7 @@ import dev.tidemark.livelog.StripeAppender.ExpectedEntry;
 import dev.tidemark.livelog.StripeAppender.Quarantined;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -97,8 +98,9 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                     && events.size() > PLAIN_EVENTS_MAX
                     && events.stream()
                             .allMatch(event -> BlockWriter.takes(event.payload().length, event.type(), event.extras()));
-            return link.context()
-                    .failedFuture(new LiveLogException(
+            return VertxContexts.failed(
+                    link.context(),
+                    new LiveLogException(
                             isPackedLater ? Kind.NOT_NOW : Kind.REFUSED,
                             "Redis takes no batch of " + events.size() + " events with so many fields"));
         } else {
@@ -188,8 +190,9 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                     .arg(KEPT_MAX)
                     .arg(KEPT_BYTES);
             ids.forEach(move::arg);
-            Future<@Nullable Response> moved =
-                    ids.isEmpty() ? link.context().succeededFuture() : link.send(move, (long) ID_BYTES * ids.size());
+            Future<@Nullable Response> moved = ids.isEmpty()
+                    ? VertxContexts.succeeded(link.context())
+                    : link.send(move, (long) ID_BYTES * ids.size());
             return moved.map(
                     number -> new Quarantined(number == null ? 0 : number.toLong(), highest, seen.last(), seen.full()));
         });
@@ -209,7 +212,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
 
     private Future<Void> copyEntries(StripeId stripe, Position after, Position through) {
         if (!through.isAfter(after)) {
-            return link.context().succeededFuture();
+            return VertxContexts.succeeded(link.context());
         }
         Request copy = Scripts.eval(Scripts.COPY_ENTRIES, names.live(stripe), names.restored(stripe))
                 .arg(Digits.ofEntryId(after.next()))
@@ -217,7 +220,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
                 .arg(COPIED_AT_ONCE);
         return link.send(copy)
                 .compose(last -> last == null
-                        ? link.context().succeededFuture()
+                        ? VertxContexts.succeeded(link.context())
                         : copyEntries(stripe, position(last.toBuffer()), through));
     }
 

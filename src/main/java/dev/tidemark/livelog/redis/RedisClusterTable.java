@@ -4,11 +4,11 @@ import dev.tidemark.livelog.ClusterTable;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
@@ -34,7 +34,7 @@ public final class RedisClusterTable implements ClusterTable {
     private final Vertx vertx;
     private final RedisSettings settings;
     private final Clock clock;
-    private final ContextInternal context;
+    private final Context context;
 
     // Owned by the context.
     private Future<RedisLink> link = Future.failedFuture("there was no connection yet");
@@ -44,7 +44,7 @@ public final class RedisClusterTable implements ClusterTable {
         this.vertx = vertx;
         this.settings = settings.withTimeouts(CONNECT_MS, SILENCE_MS, SILENCE_MS);
         this.clock = clock;
-        context = ((VertxInternal) vertx).createEventLoopContext();
+        context = VertxContexts.create(vertx);
     }
 
     @Override
@@ -88,11 +88,11 @@ public final class RedisClusterTable implements ClusterTable {
     private Future<?> checkPrimary(RedisLink open) {
         PrimaryLookup lookup = settings.address().lookup();
         if (lookup == null || lookup.isCluster()) {
-            return context.succeededFuture();
+            return VertxContexts.succeeded(context);
         }
         return open.send(Request.cmd(Command.WAIT).arg(1).arg(REPLICA_MS))
                 .compose(replicas -> Objects.requireNonNull(replicas).toInteger() > 0
-                        ? context.succeededFuture(true)
+                        ? VertxContexts.succeeded(context, true)
                         : lookup.majorityNames(open.address(), vertx, settings))
                 .andThen((present, failure) -> {
                     if (failure == null && !present) {
@@ -135,8 +135,7 @@ public final class RedisClusterTable implements ClusterTable {
     }
 
     private Future<Response> use(Function<RedisLink, Future<@Nullable Response>> command) {
-        Promise<Response> response =
-                ((VertxInternal) vertx).getOrCreateContext().promise();
+        Promise<Response> response = VertxContexts.promise(vertx.getOrCreateContext());
         context.runOnContext(none ->
                 link().compose(command).<Response>map(Objects::requireNonNull).onComplete(response));
         return response.future();
@@ -144,7 +143,7 @@ public final class RedisClusterTable implements ClusterTable {
 
     private Future<RedisLink> link() {
         if (closed) {
-            return context.failedFuture(new LiveLogException(Kind.NOT_SENT, "the cluster's table is closed"));
+            return VertxContexts.failed(context, new LiveLogException(Kind.NOT_SENT, "the cluster's table is closed"));
         }
         if (link.failed() || (link.succeeded() && !link.result().isOpen())) {
             link = RedisLink.connect(vertx, settings, SILENCE_MS, clock, () -> {});

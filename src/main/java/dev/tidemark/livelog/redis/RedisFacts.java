@@ -1,5 +1,6 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
@@ -64,7 +65,7 @@ public record RedisFacts(
                 .map(RedisFacts::text);
         return info.compose(sections -> fsync.map(value -> of(sections, value)))
                 .compose(facts ->
-                        facts.cluster ? facts.withCluster(link) : link.context().succeededFuture(facts));
+                        facts.cluster ? facts.withCluster(link) : VertxContexts.succeeded(link.context(), facts));
     }
 
     /** Adds warnings about settings of a Redis Cluster that make its failures longer or larger. */

@@ -6,13 +6,13 @@ import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
 import dev.tidemark.runtime.HeapRoom;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.VertxInternal;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.ProtocolVersion;
 import io.vertx.redis.client.Redis;
@@ -43,7 +43,7 @@ public final class RedisLink {
     /** Extra time once the oldest command is overdue, for responses that wait in the socket after a pause of this process. */
     private static final long GRACE_MS = 50;
 
-    private final ContextInternal context;
+    private final Context context;
     private final Redis client;
     private final RedisConnection connection;
     private final RedisSettings settings;
@@ -72,7 +72,7 @@ public final class RedisLink {
     private DurationHistogram times = new DurationHistogram();
 
     private RedisLink(
-            ContextInternal context,
+            Context context,
             DedicatedConnection own,
             RedisSettings settings,
             long timeoutMs,
@@ -110,9 +110,10 @@ public final class RedisLink {
             Clock clock,
             Runnable onClosed,
             @Nullable Handler<Response> pushes) {
-        ContextInternal context = ((VertxInternal) vertx).getOrCreateContext();
+        Context context = vertx.getOrCreateContext();
         if (!context.isEventLoopContext()) {
-            return context.failedFuture(new IllegalStateException("a connection to Redis belongs to an event loop"));
+            return VertxContexts.failed(
+                    context, new IllegalStateException("a connection to Redis belongs to an event loop"));
         }
         ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
         Function<RedisSettings, Future<RedisLink>> open =
@@ -131,9 +132,8 @@ public final class RedisLink {
     /** Calls {@code command} with a connection of its own, on any event loop. The result comes on the caller's context. */
     public static <T> Future<T> once(
             Vertx vertx, RedisSettings settings, Clock clock, Function<RedisLink, Future<T>> command) {
-        Promise<T> promise = ((VertxInternal) vertx).getOrCreateContext().promise();
-        ((VertxInternal) vertx)
-                .createEventLoopContext()
+        Promise<T> promise = VertxContexts.promise(vertx.getOrCreateContext());
+        VertxContexts.create(vertx)
                 .runOnContext(none -> connect(vertx, settings, settings.readMs(), clock, () -> {})
                         .compose(link -> link.once(command))
                         .onComplete(promise));
@@ -142,8 +142,11 @@ public final class RedisLink {
 
     /** Calls {@code command} with this connection, and then closes the connection. Any thread; the result comes on the caller's context. */
     <T> Future<T> once(Function<RedisLink, Future<T>> command) {
-        Promise<T> promise = context.owner().getOrCreateContext().promise();
-        context.succeededFuture(this).compose(command).andThen(done -> close()).onComplete(promise);
+        Promise<T> promise = VertxContexts.promise(context.owner().getOrCreateContext());
+        VertxContexts.succeeded(context, this)
+                .compose(command)
+                .andThen(done -> close())
+                .onComplete(promise);
         return promise.future();
     }
 
@@ -184,7 +187,7 @@ public final class RedisLink {
         boolean unused = WriteCoalescing.on(connection);
         connection.endHandler(none -> lost("Redis closed it"));
         connection.exceptionHandler(cause -> lost(String.valueOf(cause.getMessage())));
-        pings = context.setPeriodic(settings.silenceMsMax(timeoutMs) / 3, id -> ping());
+        pings = VertxContexts.setPeriodic(context, settings.silenceMsMax(timeoutMs) / 3, id -> ping());
         if (pushes != null) {
             routePushes(pushes);
         }
@@ -232,7 +235,7 @@ public final class RedisLink {
         return settings.address();
     }
 
-    ContextInternal context() {
+    Context context() {
         return context;
     }
 
@@ -285,7 +288,7 @@ public final class RedisLink {
     Future<@Nullable Response> write(Request request, long bytes) {
         Replicas wanted = replicas;
         if (wanted != null && wanted.refuseAppends()) {
-            return context.failedFuture(wanted.refusal(Kind.NOT_NOW));
+            return VertxContexts.failed(context, wanted.refusal(Kind.NOT_NOW));
         }
         return send(request, bytes, wanted != null && !wanted.areMissing());
     }
@@ -301,7 +304,7 @@ public final class RedisLink {
         if (bytesInFlight > 0 && bytesInFlight + bytes > settings.bytesMax()) {
             return notSent("too much in flight to Redis: " + bytesInFlight + " bytes");
         }
-        SentCommand sent = new SentCommand(request, bytes, clock.monotonicNs(), context.promise());
+        SentCommand sent = new SentCommand(request, bytes, clock.monotonicNs(), VertxContexts.promise(context));
         if (queue.isEmpty()) {
             waitingSinceNs = sent.sentNs;
         }
@@ -317,7 +320,7 @@ public final class RedisLink {
     }
 
     private Future<@Nullable Response> notSent(String why) {
-        return context.failedFuture(new LiveLogException(Kind.NOT_SENT, why));
+        return VertxContexts.failed(context, new LiveLogException(Kind.NOT_SENT, why));
     }
 
     /**
@@ -431,7 +434,7 @@ public final class RedisLink {
     private void watch(long afterMs) {
         if (!watched) {
             watched = true;
-            context.setTimer(Math.max(1, afterMs), id -> checkTimeout());
+            VertxContexts.setTimer(context, Math.max(1, afterMs), id -> checkTimeout());
         }
     }
 

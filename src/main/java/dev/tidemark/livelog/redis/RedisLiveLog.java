@@ -16,6 +16,7 @@ import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.redis.client.Command;
@@ -88,7 +89,9 @@ public final class RedisLiveLog implements LiveLog {
                 settings,
                 clock,
                 () -> connect(
-                        settings.readMs(), () -> {}, link -> link.context().succeededFuture(new RedisRanges(link))));
+                        settings.readMs(),
+                        () -> {},
+                        link -> VertxContexts.succeeded(link.context(), new RedisRanges(link))));
     }
 
     @Override
@@ -96,7 +99,7 @@ public final class RedisLiveLog implements LiveLog {
         return RedisLink.connect(vertx, settings, settings.readMs(), clock, () -> {})
                 .onSuccess(link -> {
                     ahead.set(link);
-                    link.context().setTimer(AHEAD_MS, timer -> {
+                    VertxContexts.setTimer(link.context(), AHEAD_MS, timer -> {
                         if (ahead.compareAndSet(link, null)) {
                             link.close();
                         }

@@ -12,6 +12,7 @@ import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.livelog.entry.Digits;
 import dev.tidemark.livelog.entry.EntryCodec;
 import dev.tidemark.livelog.entry.EntryDecoder;
+import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.buffer.Buffer;
@@ -63,7 +64,7 @@ class RedisRanges implements LiveLogReader {
 
     /** Runs a walk; the page comes on the link's event loop. */
     final Future<LiveLogPage> run(PageCollector collector) {
-        Promise<LiveLogPage> page = link.context().promise();
+        Promise<LiveLogPage> page = VertxContexts.promise(link.context());
         collector.run().onComplete(page);
         return page.future();
     }

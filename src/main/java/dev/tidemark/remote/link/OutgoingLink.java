@@ -8,12 +8,12 @@ import dev.tidemark.remote.ShardLocations;
 import dev.tidemark.remote.wire.Frames;
 import dev.tidemark.remote.wire.WireOut;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import io.netty.util.concurrent.EventExecutor;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.internal.ContextInternal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -94,19 +94,20 @@ public final class OutgoingLink {
      *     here, and with anything else if the link breaks
      */
     public Future<byte[]> call(WireOut frame) {
-        ContextInternal caller = (ContextInternal) context.owner().getOrCreateContext();
-        Call call = new Call(frame, caller.promise());
-        if (!caller.nettyEventLoop().inEventLoop()) {
+        Context caller = context.owner().getOrCreateContext();
+        EventExecutor callerLoop = VertxContexts.nettyLoop(caller);
+        Call call = new Call(frame, VertxContexts.promise(caller));
+        if (!callerLoop.inEventLoop()) {
             context.runOnContext(here -> send(List.of(call)));
             return call.response.future();
         }
-        List<Call> turn = batches.computeIfAbsent(caller.nettyEventLoop(), loop -> new ArrayList<>());
+        List<Call> turn = batches.computeIfAbsent(callerLoop, loop -> new ArrayList<>());
         turn.add(call);
         if (turn.size() == 1) {
-            caller.nettyEventLoop().execute(() -> {
+            callerLoop.execute(() -> {
                 List<Call> calls = List.copyOf(turn);
                 turn.clear();
-                ((ContextInternal) context).emit(calls, this::send);
+                VertxContexts.emit(context, calls, this::send);
             });
         }
         return call.response.future();

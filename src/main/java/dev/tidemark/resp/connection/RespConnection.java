@@ -16,7 +16,9 @@ import dev.tidemark.resp.protocol.RequestParser;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
+import dev.tidemark.runtime.VertxNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
@@ -29,8 +31,7 @@ import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
-import io.vertx.core.internal.ContextInternal;
-import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,11 +94,11 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
             Clock clock) {}
 
     /** Wraps a newly accepted socket. */
-    public RespConnection(NetSocketInternal socket, Client client, OfEdge ofEdge) {
+    public RespConnection(NetSocket socket, Client client, OfEdge ofEdge) {
         this.client = client;
         this.ofEdge = ofEdge;
         memory = ofEdge.connections.memory;
-        output = socket.channelHandlerContext();
+        output = VertxNetwork.handlerContext(socket);
         channel = output.channel();
         backPressure = new BackPressure(channel, ofEdge.connections, this::inputEnded);
         watch = new OutputWatch(backPressure, ofEdge.pingMs, ofEdge.pingMs);
@@ -105,7 +106,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         large = new LargeRequest(
                 ofEdge.bodies, ofEdge.clock, () -> context.runOnContext(here -> take(LargeRequest.noRoom())));
         sinceNs = ofEdge.clock.monotonicNs();
-        socket.messageHandler(this::take);
+        VertxNetwork.onMessage(socket, this::take);
         socket.closeHandler(v -> leave());
     }
 
@@ -366,7 +367,7 @@ public final class RespConnection implements Connections.Peer, RequestDecoder.Re
         client.transaction = null;
         if (left != null && left.whenGone != null) {
             // Netty reports the end of the input outside the context, which calls to groups need.
-            ((ContextInternal) context).dispatch(left.whenGone);
+            VertxContexts.dispatch(context, left.whenGone);
         }
     }
 
