@@ -42,6 +42,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <!-- The client's jar and its POM, without their endings. -->
     <client>${project.build.directory}/tidemark-client</client>
+    <!-- The phase that makes the client's sources and Javadoc, and the server's POM. Only a Maven repository needs them. -->
+    <publish.phase>install</publish.phase>
     <!-- JVMs that run test classes side by side. Most tests wait for a server more than they compute. At most 5. -->
     <test.jvms>3</test.jvms>
     <!-- The folder for the tests' temporary files. It must allow programs. -->
@@ -564,8 +566,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- Puts lit-html beside the console, notes the commit, packs the client's jar, and names the slowest tests, and those that
-             were skipped because this machine lacks something. -->
+        <!-- Puts lit-html beside the console, notes the commit, packs the client's jar, prepares the files for a Maven repository, and
+             names the slowest tests, and those that were skipped because this machine lacks something. -->
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
@@ -638,6 +640,42 @@
             </configuration>
           </execution>
           <execution>
+            <id>prepare-publishing</id>
+            <phase>${publish.phase}</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <delete dir="${client}-javadoc" quiet="true"/>
+                <javadoc packagenames="dev.tidemark.client" sourcepath="${project.build.sourceDirectory}" destdir="${client}-javadoc"
+                         classpath="${org.jspecify:jspecify:jar}" encoding="UTF-8" docencoding="UTF-8" locale="en"
+                         windowtitle="Tidemark client ${project.version}" failonerror="true">
+                  <arg line="-quiet -notimestamp -Xdoclint:none"/>
+                </javadoc>
+                <delete file="${client}-javadoc.jar" quiet="true"/>
+                <jar destfile="${client}-javadoc.jar" basedir="${client}-javadoc">
+                  <metainf file="${project.basedir}/LICENSE"/>
+                </jar>
+                <delete file="${client}-sources.jar" quiet="true"/>
+                <jar destfile="${client}-sources.jar" basedir="${project.build.sourceDirectory}" includes="dev/tidemark/client/**">
+                  <metainf file="${project.basedir}/LICENSE"/>
+                </jar>
+                <!-- Micrometer chooses this version. The jar's folder in the local repository is named after it. -->
+                <dirname property="prometheus.folder" file="${io.prometheus:prometheus-metrics-exposition-formats:jar}"/>
+                <basename property="prometheus.version" file="${prometheus.folder}"/>
+                <copy file="${project.basedir}/packaging/server.pom" tofile="${project.build.directory}/tidemark.pom" overwrite="true">
+                  <filterset>
+                    <filter token="VERSION" value="${project.version}"/>
+                    <filter token="HDRHISTOGRAM" value="${hdrhistogram.version}"/>
+                    <filter token="PROMETHEUS" value="${prometheus.version}"/>
+                    <filter token="LIT_HTML" value="${lit-html.version}"/>
+                  </filterset>
+                </copy>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <id>forget-last-tests</id>
             <phase>process-test-classes</phase>
             <goals>
@@ -675,10 +713,26 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The client has coordinates of its own, because a jar with a classifier would share the server's dependencies. -->
         <artifactId>maven-install-plugin</artifactId>
         <executions>
           <execution>
+            <!-- It would install this POM, which names the libraries inside the jar. A project would then get each of them twice. -->
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>install-server</id>
+            <phase>install</phase>
+            <goals>
+              <goal>install-file</goal>
+            </goals>
+            <configuration>
+              <file>${project.build.directory}/tidemark.jar</file>
+              <pomFile>${project.build.directory}/tidemark.pom</pomFile>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The client has coordinates of its own, because a jar with a classifier would share the server's dependencies. -->
             <id>install-client</id>
             <phase>install</phase>
             <goals>
@@ -687,6 +741,8 @@
             <configuration>
               <file>${client}.jar</file>
               <pomFile>${client}.pom</pomFile>
+              <sources>${client}-sources.jar</sources>
+              <javadoc>${client}-javadoc.jar</javadoc>
             </configuration>
           </execution>
         </executions>
@@ -893,8 +949,11 @@
       </build>
     </profile>
     <profile>
-      <!-- For packaging/release: lists the libraries in the jar. -->
+      <!-- For packaging/release: lists the libraries in the jar, and makes the files for a Maven repository. -->
       <id>packages</id>
+      <properties>
+        <publish.phase>package</publish.phase>
+      </properties>
       <build>
         <plugins>
           <plugin>
