@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with
  * another number of shards no stream would be found.
  *
- * <p>The tier holds the cluster's claims as <code>cluster/&lt;random&gt;.json</code>, and Redis holds the id of one.
- * There are several claims if nodes first started at the same time, or if Redis has had several addresses. Redis is
- * read first and written last, so it never has an id that the tier lacks. Calls block.
+ * <p>A <i>claim</i> here is an object that names the cluster to which the tier belongs. The tier holds the claims as
+ * <code>cluster/&lt;random&gt;.json</code>, and Redis holds the id of one. There are several claims if nodes first
+ * started at the same time, or if Redis has had several addresses. Redis is read first and written last, so it never
+ * has an id that the tier lacks. Calls block.
  */
 public final class ClusterIdentity {
     private static final String FOLDER = "cluster/";
@@ -28,9 +29,14 @@ public final class ClusterIdentity {
 
     private final ObjectStore store;
     private final Map<String, Claim> claims = new HashMap<>();
-    /** The highest {@code began_with} of the claims. Releases before format 8 wrote none. */
+
+    /**
+     * The stored format with which the cluster began: the highest {@code began_with} of the claims, or 1 if they have
+     * none, as before format 8.
+     */
     private int claimedBegin = 1;
 
+    /** The claim that this node's configuration and Redis amount to. */
     private final Claim node;
 
     /**
@@ -58,8 +64,8 @@ public final class ClusterIdentity {
     /**
      * Checks that a node may use this tier, without writing anything.
      *
-     * @param moves true if the operator has confirmed that an empty Redis replaces the old one
-     * @param moves true if the operator says that an empty Redis takes the place of the old one
+     * @param moves true if the cluster moves to another Redis: the operator has confirmed, with {@code --take-prefix},
+     *     that this empty Redis replaces the old one
      * @throws IllegalStateException naming the setting that doesn't fit
      */
     public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
@@ -68,6 +74,7 @@ public final class ClusterIdentity {
         InitMarker marker = readAgainIfChanged();
         hasInitMarker = marker != null;
         isRestored = marker != null && marker.isOfBackup();
+        // Find the cluster by the id in Redis. If Redis has none, find it by Redis's address.
         id = claims.values().stream()
                 .filter(claim -> node.id.isEmpty() ? claim.redis.equals(node.redis) : claim.id.equals(node.id))
                 .map(Claim::id)
@@ -125,6 +132,10 @@ public final class ClusterIdentity {
         return marker;
     }
 
+    /**
+     * Refuses this node if a stored claim has other settings, or if the node's Redis is unknown and no move was
+     * confirmed.
+     */
     private void check(Claim claim, boolean moves) {
         String owned = "the tier belongs to the cluster '" + claim.name + "' with " + claim.shards + " shards on "
                 + claim.redis;
@@ -138,8 +149,9 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns a format that is known to every release that has written the cluster's data. The features up to that
-     * format are on by default.
+     * Returns the {@link StoredFormat} with which the cluster's data began. Every release that has written the data
+     * knows this format, so features up to it are on by default. A new or restored cluster begins with {@link
+     * StoredFormat#LONG_FILES}; any other has the value in its claims.
      */
     public int beganWith() {
         boolean isNew = claims.isEmpty() && (!hasInitMarker || isRestored);

@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param urls the address of each shard's server; empty for a shard that no node serves
  * @param here the shards that this node serves
  * @param formats the URLs of the nodes that aren't dead, each with the newest stored format that it reads
- * @param lines for each shard that another node serves, the line of that node
- * @param awaited see {@link NodeLine#awaited}; only for the shards that wait
- * @param sleepers see {@link NodeLiveness#sleepers}
+ * @param lines for each shard that another node serves, that node's line in the cluster's table
+ * @param awaited for each shard that waits for the tier, a text that says why
+ * @param sleepers the dead nodes of older versions whose processes may only be paused
+ * @param allTakeParts true if
+ *     all living nodes accept requests that carry several appends
  */
 record ClusterSnapshot(
         List<String> urls,

@@ -169,6 +169,7 @@ final class ClusterStatus {
                 uneven());
     }
 
+    /** Reports a node that still has shards although it accepts none; empty if no other node could take them anyway. */
     private String leaving(NodeStatus node) {
         boolean staysForWantOfOthers = nodes.stream().noneMatch(NodeStatus::takesShards)
                 && (node.state() == State.DRAINING || node.state() == State.UNFIT);
@@ -191,6 +192,7 @@ final class ClusterStatus {
                 : "no node can take the shards of the draining nodes " + draining + "; end a drain, or add a node";
     }
 
+    /** Reports that shards are moving, or will because the nodes' numbers of shards differ by more than one. */
     private String uneven() {
         IntSummaryStatistics loads = nodes.stream()
                 .filter(NodeStatus::takesShards)

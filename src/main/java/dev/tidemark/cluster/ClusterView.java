@@ -6,7 +6,9 @@ import java.util.List;
  * The cluster's table as one node knows it, for operators.
  *
  * @param me id of that node
- * @param unheardMs time since Redis last responded to that node; 0 while Redis responds in time
+ * @param members the nodes of the cluster
+ * @param unheardMs time since Redis last responded to that node; 0 while
+ *     Redis responds in time
  */
 record ClusterView(String me, int shards, List<NodeEntry> members, long unheardMs) {
     /**

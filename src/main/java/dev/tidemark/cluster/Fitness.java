@@ -22,6 +22,7 @@ final class Fitness {
      */
     private static final long RECOVERY_MS = 30_000;
 
+    /** The last time at which the fault was seen. */
     private long faultMs;
     private volatile String fault = "";
     private volatile String skew = "";

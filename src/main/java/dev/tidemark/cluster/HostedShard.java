@@ -21,6 +21,7 @@ public final class HostedShard {
     private final StartSteps steps;
     private final TakeOver takeOver;
 
+    /** The shard's data directory, once this object holds its lock. */
     private volatile @Nullable DataDirectory locked;
     private volatile @Nullable Shard running;
 

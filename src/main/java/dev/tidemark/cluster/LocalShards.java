@@ -35,9 +35,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link ShardHost}: prepares, starts and stops the shards of this node. Each shard runs in a Vert.x
- * deployment of its own, so that undeploying it ends its timers and threads. Owned by one event loop; any thread may
- * call {@link #progress}, {@link #isFenced} and {@link #trouble}.
+ * Implements {@link ShardHost}: prepares, starts and stops the shards of this node. A <i>server</i> is the running
+ * instance of a shard under one epoch. Each runs in a Vert.x deployment of its own, so that undeploying it ends its
+ * timers and threads. Owned by one event loop; any thread may call {@link #progress}, {@link #isFenced} and {@link
+ * #trouble}.
  */
 public final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
@@ -49,6 +50,7 @@ public final class LocalShards implements ShardHost {
      */
     private static final long MOVE_PAUSE_MS = 300;
 
+    /** Longest time for which a prepared server is kept without being started. */
     private static final long PREPARED_MS_MAX = 60_000;
     private static final long FETCH_AGAIN_MS = 1_000;
     /**
@@ -185,6 +187,7 @@ public final class LocalShards implements ShardHost {
         return shard == null ? null : (LocalMembers) shard.own(MemberCalls.class);
     }
 
+    /** Lets a started server take requests of clients, and calls of other nodes. */
     private void serve(int number, HostedShard server) {
         Joined all = cluster;
         if (all == null) {
@@ -196,6 +199,9 @@ public final class LocalShards implements ShardHost {
         }
     }
 
+    /**
+     * Returns the shard's server for an epoch, and creates it unless it is prepared. Discards those of other epochs.
+     */
     private Deployed of(int number, long epoch) {
         Deployed known = shards.get(number);
         if (known != null) {
@@ -268,6 +274,7 @@ public final class LocalShards implements ShardHost {
         shards.remove(number);
     }
 
+    /** Stops a server that never started, once its preparation has ended, and removes its directory. */
     private void throwAway(int number, Deployed shard) {
         Future<Void> before = stops.getOrDefault(number, Future.succeededFuture());
         ended(
@@ -299,6 +306,7 @@ public final class LocalShards implements ShardHost {
                 });
     }
 
+    /** Prepares the server of the next epoch, which replaces the interim one of {@code epoch}. */
     private Future<Void> prepareAfter(int number, long epoch) {
         Deployed next = successors.computeIfAbsent(number, none -> {
             Deployed fresh = new Deployed(settings.options(number, epoch + 1), epoch + 1);
@@ -321,6 +329,7 @@ public final class LocalShards implements ShardHost {
         }
     }
 
+    /** Records a shard's running stop, for which its next server must wait. */
     private void ended(int number, Future<Void> end) {
         // Use a separate future, because a composed one would keep the server in memory.
         Promise<Void> gone = Promise.promise();
@@ -360,7 +369,7 @@ public final class LocalShards implements ShardHost {
                                         : "; Redis alone serves until the archives are fetched");
                     }
                 })
-                .recover(failure -> stop(number, false)
+                .recover(failure -> stop(number, /* inOrder= */ false)
                         .eventually(() -> directories.remove(shard.data))
                         .transform(ended -> Future.failedFuture(failure)));
     }
@@ -450,7 +459,7 @@ public final class LocalShards implements ShardHost {
     public Future<Void> stopLast(int number, long spentMs) {
         FinalStop last = server(number).shard().finalStop();
         long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
-        return stop(number, true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
+        return stop(number, /* inOrder= */ true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
             if (last.hasLeftMark()) {
                 LOG.info("shard {} has stopped clean: its next start needs only the tier", number);
             } else {

@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * This process as a node of the cluster. Several times a second it sends a heartbeat, which writes its line into the
  * cluster's table and reads the whole table. It then decides which shards to take, to start, to stop and to hand over.
+ * The table in Redis has a <i>line</i> for each node ({@link NodeLine}), and a <i>row</i> for each shard with its owner
+ * and epoch. A shard's <i>server</i> is its running instance under one epoch.
  *
  * <p>These decisions don't protect data: a shard's server fences its predecessor in Redis before it serves. This class
  * only decides which node tries, and when. Everything runs on the node's event loop; any thread may call.
@@ -88,12 +90,17 @@ public final class Node implements ShardMap {
     /** Shards for which a request to change the owner is running. */
     private final Set<Integer> taking = new HashSet<>();
 
+    /** The result of {@link #leave}. {@link #ended} is that of {@link #end}. */
     private final Promise<Void> left = Promise.promise();
     private final Promise<Void> ended = Promise.promise();
+
+    /** Number of the last heartbeat. */
     private long beats;
     private volatile boolean leaving;
     private volatile boolean draining;
     private long leavingSinceMs;
+
+    /** The shard that this node is about to hand over, and its target; null if there is none. */
     private NodeLine.@Nullable Offer offer;
 
     private boolean ending;
@@ -130,9 +137,9 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Returns the length of a lease: the time after a shard's beat in Redis in which no other node takes that shard. It
-     * is {@code deadAfterMs} minus two heartbeat intervals, up to a limit. The node's last heartbeat may be one
-     * interval older than the shard's beat, and the second interval is a margin.
+     * Returns the length of a lease: the time after a shard's own heartbeat in Redis, its beat, in which no other node
+     * takes that shard. It is {@code deadAfterMs} minus two heartbeat intervals, up to a limit. The node's last
+     * heartbeat may be one interval older than the shard's beat, and the second interval is a margin.
      */
     public static long leaseMs(long deadAfterMs) {
         return Math.min(PrefixOwner.LEASE_MS_MAX, deadAfterMs - 2 * Math.min(BEAT_MS, deadAfterMs / BEATS_MIN));
@@ -321,7 +328,14 @@ public final class Node implements ShardMap {
         return clock.monotonicNs() / 1_000_000;
     }
 
+    /**
+     * Handles the table that a heartbeat has returned.
+     *
+     * @param askedMs this node's wall time when the heartbeat was sent
+     */
     private void heard(Rows rows, long askedMs) {
+        // Redis read its clock between the request and now. The time by which it lies outside that interval is the
+        // skew.
         fitness.update(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
         liveness.update(rows.nodes(), rows.removed(), nowMs());
         owners.applyTable(rows);
@@ -329,6 +343,7 @@ public final class Node implements ShardMap {
         decide();
         probes.ask(this::decide);
         for (String node : liveness.removable()) {
+            // A heartbeat without a line removes the node's line.
             table.heartbeat(node, null).onFailure(error -> LOG.debug("The line of {} stays", node, error));
         }
     }
@@ -338,6 +353,7 @@ public final class Node implements ShardMap {
         hosted.serving().forEach((shard, epoch) -> {
             Owner row = rows.shards().get(shard);
             if ((row == null || row.epoch() < epoch) && isMine(shard)) {
+                // Assigning after the previous epoch writes the row with the current one.
                 writeOwner(shard, epoch - 1, id)
                         .onFailure(error -> LOG.debug("The row of shard {} is old", shard, error));
             }
@@ -353,6 +369,7 @@ public final class Node implements ShardMap {
         beat();
     }
 
+    /** Compares the table with the servers here, and starts, stops, takes or hands over shards accordingly. */
     private void decide() {
         owners.update();
         suspectedLosses.update();
@@ -396,13 +413,13 @@ public final class Node implements ShardMap {
             }
             if (!isMine(shard) || owners.of(shard).epoch() != epoch) {
                 LOG.warn("shard {} belongs to {} now", shard, owners.of(shard).node());
-                hosted.stop(shard, false, Future::succeededFuture);
+                hosted.stop(shard, /* inOrder= */ false, Future::succeededFuture);
             } else if (isFenced) {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
-                hosted.stop(shard, false, Future::succeededFuture);
+                hosted.stop(shard, /* inOrder= */ false, Future::succeededFuture);
             } else if (host.isReplaced(shard) && !leaving && hosted.isSteady()) {
                 // One at a time, because starts wait for each other.
-                hosted.stop(shard, true, Future::succeededFuture);
+                hosted.stop(shard, /* inOrder= */ true, Future::succeededFuture);
             }
         });
     }
@@ -456,6 +473,7 @@ public final class Node implements ShardMap {
                     && (hosted.starting() + taking.size() >= STARTS_MAX || !liveness.haveAllReported())) {
                 continue;
             }
+            // Take the shards that are dealt to this node, and one that its chosen node has left for too long.
             boolean ours = id.equals(turns.get(shard));
             if ((ours || (!late && owners.ownerlessForMs(shard) >= CHOSEN_NODE_MS))
                     && !hosted.has(shard)
@@ -532,6 +550,7 @@ public final class Node implements ShardMap {
         offer = null;
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
+        // With no target or no time left, give up all shards at once. Otherwise move one, once the cluster is calm.
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
             hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
         } else if (target != null
@@ -558,7 +577,7 @@ public final class Node implements ShardMap {
             return;
         }
         long epoch = owners.of(shard).epoch();
-        hosted.stop(shard, true, () -> {
+        hosted.stop(shard, /* inOrder= */ true, () -> {
             LOG.info("shard {} goes to {}", shard, target);
             return writeOwner(shard, epoch, target).mapEmpty();
         });

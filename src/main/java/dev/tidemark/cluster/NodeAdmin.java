@@ -81,6 +81,10 @@ public final class NodeAdmin implements ClusterAdmin {
         });
     }
 
+    /**
+     * Classifies a node by its response. An empty one comes from an older version, and another id from a new process at
+     * that address.
+     */
     private static Future<NodeStatus> ask(ClusterView.NodeEntry member, Future<JsonObject> response) {
         return response.map(json -> {
                     if (json.isEmpty()) {

@@ -48,9 +48,17 @@ final class NodeLiveness {
     private Set<String> listed = Set.of();
 
     private long watchedMs;
+
+    /** The watched time at which a line last changed in more than its heartbeat number. */
     private long newsMs;
+
+    /** True once Redis has returned the table. */
     private boolean joined;
+
+    /** The watched time at which Redis was last seen to have gone back to older data. */
     private long wentBackMs = Long.MIN_VALUE / 2;
+
+    /** The monotonic time of Redis's last response. */
     private long heardMs = Long.MIN_VALUE / 2;
 
     NodeLiveness(String me, long deadAfterMs) {
@@ -77,7 +85,10 @@ final class NodeLiveness {
 
         private final Pauses pauses;
 
+        /** True once the line has vanished from the table without explanation. */
         private boolean missing;
+
+        /** The time of the first refused connection since this line; {@link Long#MAX_VALUE} if there was none. */
         private long refusedMs = Long.MAX_VALUE;
         private boolean refusedTwice;
 
@@ -111,6 +122,7 @@ final class NodeLiveness {
     void update(Map<String, String> lines, Set<String> removed, long nowMs) {
         long pauseMs = nowMs - heardMs;
         heardMs = nowMs;
+        // A long break between two responses was an outage or a pause of this process, and doesn't count.
         watchedMs += pauseMs > deadAfterMs / 2 ? 0 : pauseMs;
         lines.forEach((node, text) -> {
             Seen before = nodes.get(node);
@@ -122,7 +134,8 @@ final class NodeLiveness {
                 nodes.put(node, seen);
             }
         });
-        // Forget nodes that left in order without a closed line being seen here: they had no shards, or this node was
+        // Forget nodes that left in order before a line that accepts no shards was seen here: they had no shards, or
+        // this node was
         // paused.
         nodes.entrySet()
                 .removeIf(node -> removed.contains(node.getKey())

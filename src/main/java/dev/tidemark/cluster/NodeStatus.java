@@ -7,13 +7,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node in the status of the cluster: its line in the table, and the result of asking it for a report.
+ * One node in the status of the cluster: its line in the cluster's table, and the result of asking it for a report.
  *
  * @param report null unless the contact is {@link Contact#REPORTED}
  */
 record NodeStatus(
         ClusterView.NodeEntry member,
         Contact contact,
+
+    /** The result of asking the node for a report. */
         @Nullable NodeReport report) {
     enum Contact {
         REPORTED,

@@ -51,8 +51,12 @@ import org.jspecify.annotations.Nullable;
 public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
+
+    /** Reads that call a stream's owner, on whichever node that is. */
     private final Reads anywhere;
     private final Relays relays;
+
+    /** Number of running calls of {@link #await}. */
     private final AtomicInteger waits = new AtomicInteger();
 
     /** @param served a live view of the shards that this node serves */

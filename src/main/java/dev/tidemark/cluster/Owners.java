@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 
 /**
  * The owners of all shards, as this node knows them. The highest epoch wins, wherever it was seen: in the table now or
- * earlier, or in a node's line. So no shard changes its owner because Redis has lost the table or its newest rows.
- * Owned by the node's event loop.
+ * earlier, or in the line that a node's heartbeat writes. So no shard changes its owner because Redis has lost the
+ * table or its newest rows. Owned by the node's event loop.
  */
 final class Owners {
     private static final Owner NOBODY = new Owner(0, "");

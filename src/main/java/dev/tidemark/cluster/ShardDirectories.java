@@ -18,21 +18,27 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the data directories of a node's shards, one for each shard and epoch. It watches their disk, and removes
- * those that no server uses.
+ * those that no server uses. A <i>server</i> is the running instance of a shard under one epoch.
  */
 final class ShardDirectories {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardDirectories.class);
 
     private final Vertx vertx;
+
+    /** Number of shards in the cluster. */
     private final int count;
     private final LocalShards.Settings settings;
     private final BiPredicate<Integer, Path> isUsed;
     private final Clock clock;
     private final DiskWatch disk;
 
-    // Used only by look(), on one worker at a time.
+    /**
+     * The time at which each unused directory was first seen. Used only by {@link #checkDisk}, on one worker at a time.
+     */
     private final Map<Path, Long> unusedSinceNs = new ConcurrentHashMap<>();
+
+    /** Monotonic time of the next search for unused directories. */
     private volatile long sweepAtNs;
 
     /** @param isUsed says if a server uses a directory of the shard with this number; any thread */
@@ -44,6 +50,7 @@ final class ShardDirectories {
         this.isUsed = isUsed;
         clock = machine.clock();
         sweepAtNs = clock.monotonicNs();
+        // Only the disk's free space matters here, so the watch gets no archive faults, no Redis and no listener.
         disk = new DiskWatch(
                 data,
                 data,
@@ -60,12 +67,13 @@ final class ShardDirectories {
     }
 
     /**
-     * Longest time for which an unused directory is kept, because no server sweeps erased events from it. This is half
-     * of {@code erase_within}. The other half covers the interval of the checks, and an erasure that was already
-     * waiting for its sweep.
+     * Longest time for which an unused directory is kept. Such a directory may have payloads that were erased since,
+     * and no server overwrites them there, so it must be gone within {@code erase_within}. This is half of that time.
+     * The other half covers the interval of the checks, and an erasure that was already waiting to be carried out.
      */
     long keptMs() {
-        return settings.options(0, 1).eraseWithinMs() / 2;
+        // The setting is the same for every shard and epoch.
+        return settings.options(/* shard= */ 0, /* epoch= */ 1).eraseWithinMs() / 2;
     }
 
     /**
@@ -85,9 +93,10 @@ final class ShardDirectories {
         unusedSinceNs.clear();
         for (int number = 0; number < count; number++) {
             try {
-                // List before checking the use, so that a server that starts meanwhile keeps its new directory.
+                // List before checking the use, so that a server that starts meanwhile keeps its new directory. The
+                // directories of all epochs have the same parent, so any epoch leads there.
                 List<Path> left = Disk.entries(
-                        Disk.directoryOf(settings.options(number, 1).data()));
+                        Disk.directoryOf(settings.options(number, /* epoch= */ 1).data()));
                 for (Path directory : left) {
                     if (isUsed.test(number, directory)) {
                         continue;

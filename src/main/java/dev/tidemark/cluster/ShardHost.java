@@ -55,8 +55,8 @@ public interface ShardHost {
     /**
      * Stops a shard's server.
      *
-     * @param inOrder true to respond to the open appends first; false if another node owns the shard already, so that
-     *     nothing is saved
+     * @param inOrder true to respond to the appends in progress first; false if another node owns the shard already, so
+     *     that nothing is saved
      */
     Future<Void> stop(int shard, boolean inOrder);
 

@@ -46,6 +46,8 @@ final class ShardLifecycles {
     private final Runnable onChange;
     private final Runnable onStop;
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
+
+    /** The last epoch that was started here, for each shard. */
     private final Map<Integer, Long> startedEpochs = new HashMap<>();
 
     /**
@@ -68,6 +70,7 @@ final class ShardLifecycles {
     /** A description of the last failed start. */
     private String failure = "";
 
+    /** The current time after a failed start in which the node accepts no shards. */
     private long closedMs = CLOSED_MS_MIN;
     private long failedMs = Long.MIN_VALUE / 2;
 
@@ -125,6 +128,7 @@ final class ShardLifecycles {
         return waiting;
     }
 
+    /** True while the node accepts no shards, because a start has failed. */
     boolean failedLately() {
         return nowMs() - failedMs < closedMs || pausing.stream().anyMatch(this::backsOff);
     }

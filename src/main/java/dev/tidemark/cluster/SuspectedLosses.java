@@ -37,6 +37,8 @@ final class SuspectedLosses {
     void update() {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
+            // A living owner that serves the shard ends the suspicion. An owner that fell silent about when Redis went
+            // back to older data raises it.
             if (liveness.hasFreshHeartbeat(owner.node())) {
                 if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     suspected.remove(shard);

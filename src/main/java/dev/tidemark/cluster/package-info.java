@@ -9,8 +9,8 @@
  *
  * <p><b>Words.</b> The <i>table</i> in Redis has a <i>line</i> for each node, which every heartbeat rewrites, and a
  * <i>row</i> for each shard, with its owner and epoch. A shard's <i>server</i> is its running instance under one epoch.
- * The <i>members</i> of this package are nodes, not parts of a spread stream. A <i>drained</i> node leaves its shards
- * to others at an operator's request, and an <i>unfit</i> one because of a fault.
+ * A variable named {@code member} means a node here, except where it concerns a spread stream. A <i>drained</i> node
+ * leaves its shards to others at an operator's request, and an <i>unfit</i> one because of a fault.
  *
  * <p><b>Reading order.</b> Begin with {@code NodeLine}, and then read {@code Node}, the loop of heartbeats and
  * decisions. {@code NodeLiveness} detects dead nodes, {@code Owners} tracks the shards, and {@code Placement} balances them.

@@ -44,7 +44,8 @@ public record GroupInfo(
      * A summary of the pending events that wait for their due time.
      *
      * @param nextDueInMs null if there is none
-     * @param firstOther as in {@link Waiting}. The same goes for {@code lastOther}
+     * @param firstOther the lowest id of the pending events that are neither scheduled nor waiting; zero if there is
+     *     none, and in a list of groups. The same goes for {@code lastOther}
      */
     public record Scheduled(long count, @Nullable Long nextDueInMs, Position firstOther, Position lastOther) {}
 

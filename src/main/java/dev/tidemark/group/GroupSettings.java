@@ -180,6 +180,7 @@ public record GroupSettings(
         return count;
     }
 
+    /** Parses a setting with two allowed values, and returns true for the second. */
     private static boolean isSecond(Map<String, @Nullable Object> all, String key, String first, String second) {
         String text = String.valueOf(all.get(key));
         if (!text.equals(first) && !text.equals(second)) {

@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A request for a list of pending or dead events.
  *
- * @param from inclusive
- * @param through inclusive
+ * @param dead true lists the dead letters, and false the pending events
+ * @param from the lowest id, inclusive
+ * @param through the highest id, inclusive
  * @param consumer null for all
  * @param idleMsMin leaves out events that were delivered more recently
  * @param limit at most {@link GroupLimits#TRACKED_MAX}
@@ -31,13 +32,13 @@ public record PendingQuery(
             long idleMsMin,
             int limit,
             boolean withWaiting) {
-        this(dead, from, through, consumer, idleMsMin, limit, withWaiting, false);
+        this(dead, from, through, consumer, idleMsMin, limit, withWaiting, /* withKeys= */ false);
     }
 
     /** Creates a request that lists only events that have been delivered. */
     public PendingQuery(
             boolean dead, Position from, Position through, @Nullable String consumer, long idleMsMin, int limit) {
-        this(dead, from, through, consumer, idleMsMin, limit, false);
+        this(dead, from, through, consumer, idleMsMin, limit, /* withWaiting= */ false);
     }
 
     public PendingQuery {

@@ -12,8 +12,8 @@ import java.util.List;
  * @param ack events to acknowledge first
  * @param ticket a random number other than 0 that identifies this take. A second take with the same ticket withdraws
  *     the first
- * @param waitsOn true to wait even if the group is done with a finished stream, for a client whose protocol can't
- *     report that
+ * @param waitsOn true to keep waiting for {@code waitMs} even if the group is done with a finished stream, for a client
+ *     whose protocol can't report that
  */
 public record Take(
         String consumer,

@@ -8,20 +8,20 @@
  *
  * <p><b>Words.</b> A <i>take</i> is a consumer's request for events. A group <i>passes</i> an event when its position
  * moves past it. The event is then <i>pending</i> until it is acknowledged or <i>dead</i>; {@code State} lists the
- * steps. <i>Kept</i> events are the pending and dead ones. A <i>verb</i> is an action on such events, such as an
+ * steps. <i>Tracked</i> events are the pending and dead ones. A <i>verb</i> is an action on such events, such as an
  * acknowledgement, and a <i>claim</i> moves them to another consumer. An event that has failed repeatedly <i>goes
  * alone</i>: its next delivery has no other event.
  *
  * <p><b>Reading order.</b> Begin with {@code Groups}, the interface, and with {@code State} and {@code GroupSettings}.
- * {@code delivery.Group} is the state of a group, and {@code journal.Change} a change to it. {@code delivery.Ledger}
- * applies each change, and {@code journal.Journal} stores it. {@code delivery.ShardGroups} and {@code
- * delivery.StreamGroups} route the calls. Then read {@code delivery.Takes} with its parts {@code Offer}, {@code ReadAhead}
- * and {@code TakeResponseBuilder}, and {@code delivery.Verbs}. Keys and due times come last: {@code KeyQueues}, {@code KeySearch}
- * and {@code DueSearch}.
+ * {@code delivery.Group} is the state of a group, and {@code journal.Change} a change to it. {@code
+ * delivery.JournaledGroups} applies each change, and {@code journal.Journal} stores it. {@code delivery.ShardGroups}
+ * and {@code delivery.StreamGroups} route the calls. Then read {@code delivery.Takes} with its parts {@code Offer},
+ * {@code ReadAhead} and {@code TakeResponseBuilder}, and {@code delivery.PendingActions}. Keys and due times come last:
+ * {@code KeyQueues}, {@code KeySearch} and {@code DueSearch}.
  *
  * <p><b>Invariants.</b> No response is sent before the state that it shows is stored, so a kill undoes no confirmed
  * acknowledgement. Each passed event is acknowledged, filtered, missed, pending or dead ({@code Tally}). Groups see
- * only final events. The number of kept events is bounded, for each group and for the process.
+ * only final events. The number of tracked events is bounded, for each group and for the process.
  *
  * <p><b>A journal record holds a result</b>, so a replay needs neither events nor decisions. Each change of position
  * names the position before it. If a record is lost, the next load notices that, and delivers those events again. Each

@@ -12,11 +12,17 @@ import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the entries that other programs wrote to Redis to the keepers of the adopted streams. */
+/**
+ * Passes the entries that other programs wrote to Redis to the keepers of the adopted streams. It also stores each
+ * key's {@link AdoptedKeyState}: what Tidemark must remember about that Redis key to notice, after a restart, that
+ * entries were removed or that the key was recreated.
+ */
 public final class AdoptedStreams implements AdoptedWriter {
     private final KeeperGroup keepers;
     private final StreamDirectory streams;
     private final Catalog catalog;
+
+    /** Stores the state of each adopted key. */
     private final AdoptedKeyState.Store notes;
 
     public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store notes) {
@@ -28,6 +34,8 @@ public final class AdoptedStreams implements AdoptedWriter {
 
     @Override
     public Future<Opened> open(LiveStream stream) {
+        // Find the stream's end. Unless the stream was just created, add the key's stored state, or else the record's
+        // copy.
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
@@ -36,8 +44,9 @@ public final class AdoptedStreams implements AdoptedWriter {
     }
 
     /**
-     * Rebuilds a key's note from the stream's record, which has a part of it. Unlike the note, the record is also in
-     * the tier and in backups. Null if the record has none.
+     * Rebuilds a key's state from the partial copy that {@link #recordEnds} has put into the stream's record; null if
+     * there is no copy. It is needed after a restore or a take-over, because only the record is in the tier and in
+     * backups.
      */
     private static @Nullable AdoptedKeyState copiedNote(LiveStream stream) {
         StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();

@@ -50,6 +50,7 @@ final class AppendGate {
      * lock of the stream's name.
      */
     <T> Future<T> afterAppends(CallerContext callers, Supplier<Future<T>> step) {
+        // Count this call as an append and leave at once, so that the wait also ends if no real append is in progress.
         Promise<Void> opened = Promise.promise();
         Promise<Void> quiet = callers.promise();
         synchronized (this) {

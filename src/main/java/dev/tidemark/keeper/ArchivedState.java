@@ -48,9 +48,9 @@ public interface ArchivedState {
      * @param lastOrdinal ordinals up to this one must not be assigned again; 0 if there are none
      * @param endOrdinal highest ordinal of the stripe that the archive accounts for; below {@code lastOrdinal} if files
      *     were lost
-     * @param open ordinals up to {@code lastOrdinal} that the archive doesn't account for; always empty if order is
-     *     final on arrival
-     * @param openAfter position below all events with an open ordinal, or with one above {@code lastOrdinal}
+     * @param open the unaccounted ordinals: those up to {@code lastOrdinal} that the archive doesn't account for;
+     *     always empty if order is final on arrival
+     * @param openAfter position below all events with an unaccounted ordinal, or with one above {@code lastOrdinal}
      * @param untold a loss that is archived above the watermark, and isn't reported to readers yet; null if there is
      *     none
      * @param once the newest event that the archive is known to have had; above the watermark if files were lost before

@@ -20,8 +20,8 @@ public interface CollectionHooks {
     Future<Long> delayOfExpiryMs(KeeperStream source);
 
     /**
-     * Completes when the collections have a copy of each of the source's events, or a notice in its place. Called while
-     * no append is in progress.
+     * Completes when the collections have a copy of each of the source's events, or else an event that reports them as
+     * missing. Called while no append is in progress.
      */
     Future<Void> beforeDeletion(KeeperStream source);
 

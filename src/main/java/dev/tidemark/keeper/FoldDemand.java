@@ -30,6 +30,7 @@ public final class FoldDemand {
         ask(stream.newest());
     }
 
+    /** Records the request, and reports it to the periodic jobs so that the fold sees it. */
     private void ask(Position through) {
         soonThrough = through;
         stream.changes.changed();
@@ -67,6 +68,8 @@ public final class FoldDemand {
     public long lagMsMax(long nowMs) {
         StripeSnapshot snapshot = stream.snapshot(0);
         Position folded = stream.published(0).folded;
+        // With several stripes or members, an acceptance window, or unfolded events outside memory, there is no cheap
+        // bound.
         if (stream.isMerged() || snapshot.arrivals() != null || !snapshot.covers(folded)) {
             return Long.MAX_VALUE;
         }

@@ -64,11 +64,14 @@ public final class IdReservation {
     private final long lostBelowMs;
     private final long lossMark;
     private final LastAcknowledged acknowledged;
+
+    /** True while the limit is being written. */
     private final AtomicBoolean raising = new AtomicBoolean();
     private final AtomicLong usedMs = new AtomicLong();
     private final Promise<Void> firstAttempt = Promise.promise();
     private volatile long limitMs;
     private volatile String lastError = "";
+
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
     private volatile long frontiersMs;
 
@@ -97,6 +100,7 @@ public final class IdReservation {
         this.lossMark = lossMark;
         this.store = store;
         this.clock = clock;
+        // The stored limit is far ahead of the clock, and can be ignored safely; see the class comment.
         boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
         // Frontiers may have reached the time at which the predecessor's ids began. They never go back.
         this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : plausible(startMs, clock.wallMs());
@@ -295,6 +299,7 @@ public final class IdReservation {
         }
     }
 
+    /** The present time, by the clock against which the lead of ids is measured; see {@link Store#clockLeadMs}. */
     private long stepsFromMs() {
         return clock.wallMs() - store.clockLeadMs();
     }
@@ -333,6 +338,7 @@ public final class IdReservation {
         write(0, limitMs == 0);
     }
 
+    /** Stores the limit, unless a write is in progress. With {@code moves}, the limit is first raised by one step. */
     private void write(long ms, boolean moves) {
         if (!raising.compareAndSet(false, true)) {
             return;

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdleState {
     /**
-     * The life cycle.
+     * The life cycle. "Keys" stands for restoring the stream's keys in Redis.
      *
      * <pre>
-     *   CREATING ─> AWAKE ─ rest ─> IDLE ─ wake ─> UNOPENED ─ keys ─> AWAKE
+     *   CREATING ─> AWAKE ─ unused ─> IDLE ─ wake ─> UNOPENED ─ keys ─> AWAKE
      *   a start:    IDLE ─> AWAKE, or FOUND_… ─ keys ─> AWAKE
      *   a deletion: any ─> PINNED
      * </pre>
@@ -103,7 +103,10 @@ public final class IdleState {
     volatile boolean isUsed;
     /** Number of changes of the record that are in progress. Guarded by {@link #owner}. */
     int changes;
-    /** True if a change of the record has ended, or a move has begun, since the last {@link #takeUse}. */
+    /**
+     * True if a change of the record has ended, or a move of events to the stream's folder has begun, since the last
+     * {@link #takeUse}.
+     */
     volatile boolean wasChanged;
 
     /** The newest event when the stream became idle. */

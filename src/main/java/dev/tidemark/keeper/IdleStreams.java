@@ -56,6 +56,7 @@ public final class IdleStreams {
         Future<Void> unregister(KeeperStream stream, Position watermark);
     }
 
+    /** A weak reference to a stream's one object. It has the name, to find its map entry after garbage collection. */
     private static final class Handle extends WeakReference<KeeperStream> {
         final String name;
 
@@ -75,6 +76,8 @@ public final class IdleStreams {
     private final Map<String, Handle> handles = new ConcurrentHashMap<>();
     private final ReferenceQueue<KeeperStream> cleared = new ReferenceQueue<>();
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
+
+    /** See {@link #leaveDiskAfter}. */
     private volatile long onDiskMsMax = Units.NONE;
     private volatile long fileBytes;
 
@@ -128,6 +131,7 @@ public final class IdleStreams {
 
     // ---- look-ups
 
+    /** Returns a young stream's object, and creates one if none is in use. Null if there is no such stream yet. */
     @Nullable
     KeeperStream find(StreamName name) {
         AtomicReference<@Nullable KeeperStream> found = new AtomicReference<>();
@@ -165,6 +169,7 @@ public final class IdleStreams {
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.finished(finish);
         idleState.last = stored.last();
+        // Whole means that no loss is suspected, so that reads can trust the archive without opening the stream.
         boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
         State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
@@ -366,7 +371,7 @@ public final class IdleStreams {
             if (stored != null) {
                 each.accept(stored.record());
                 scheduleWakeUp(
-                        stored, directory.catalog.entryFor(stored.record()).settings(), Position.ZERO, false);
+                        stored, directory.catalog.entryFor(stored.record()).settings(), Position.ZERO, /* isPruned= */ false);
             }
         });
     }
@@ -380,12 +385,14 @@ public final class IdleStreams {
      */
     private void scheduleWakeUp(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
+        // Lost events may be newer than the last stored one, and lifetimes must count from them.
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
         long lastMs = Math.max(stored.last().ms(), lostMs);
         long endsMs = Math.min(
                 Lifetimes.after(Math.max(stored.record().lifeFromMs(), lastMs), settings.expireAfterMs()),
                 Lifetimes.after(Math.max(stored.record().idleFromMs(), lastMs), idleMs));
         FileBounds bounds = FileBounds.of(fileBytes, stored.record().id(), settings);
+        // The earliest of: expiry or finish, pruning of the oldest file, and that file's removal from the disk.
         long dueMs = Math.min(
                 Math.min(settings.expireAtMs(), endsMs),
                 Math.min(
@@ -418,6 +425,10 @@ public final class IdleStreams {
         return endMs > stored.last().ms() ? Long.MAX_VALUE : endMs;
     }
 
+    /**
+     * The time at which the oldest unerased event reaches its age limit; {@link Long#MAX_VALUE} if there is no such
+     * event.
+     */
     private static long agesAtMs(YoungStreams.Young stored, StreamSettings settings) {
         Erasure.Horizon horizon = stored.record().erasure().horizon();
         Position oldest = Position.max(stored.first(), Position.max(horizon.last(), horizon.next()));

@@ -83,7 +83,7 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
-    /** Writes to a journal's record that its events may use a stored format from now on. */
+    /** Writes to the stream record of a journal that its events may use a stored format from now on. */
     public Future<Void> mark(KeeperStream journal, int format) {
         return journal.entry.record().storedFormat() >= format
                 ? Future.succeededFuture()

@@ -39,6 +39,8 @@ public final class Keeper {
     private static final int RETIRE_CHECKS = 6;
 
     public final KeeperLoop loop;
+
+    /** Checks the stripes' keys in rotation for changes by other programs. */
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
     /**
      * Least pause between two checks for unused stripes, per stripe. So the checks take a small part of the loop's
@@ -62,6 +64,7 @@ public final class Keeper {
     /** Pause until the next tick. */
     private long pauseMs = TICK_MS;
 
+    /** See {@link #onSooner}. */
     private Runnable sooner = () -> {};
     private long retireCheckNs;
     private volatile KeeperFailure keeperFailure = KeeperFailure.NONE;
@@ -266,6 +269,7 @@ public final class Keeper {
         pauseMs = Math.min(pauseMs, ms);
         long sleepMs = stripe.sleepMs();
         if (sleepMs > 0) {
+            // Make the value odd, because 0 means that the stripe doesn't sleep.
             stripe.sleepsUntilNs = (nowNs + sleepMs * 1_000_000 - 1) | 1;
             sleeping.add(new Sleep(stripe, stripe.sleepsUntilNs));
         }
@@ -274,6 +278,7 @@ public final class Keeper {
         }
     }
 
+    /** Lets unused stripes release their events from memory, if a check is due. */
     private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
         long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_LOOK_NS);

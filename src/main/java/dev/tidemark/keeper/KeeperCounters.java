@@ -17,6 +17,8 @@ public final class KeeperCounters {
     public final LongAdder appendedEvents = new LongAdder();
 
     public final LongAdder appendedBytes = new LongAdder();
+
+    /** Events that arrived after their acceptance window, and were stored as late. */
     public final LongAdder lateRescued = new LongAdder();
 
     /** Appends that have waited for room. */
@@ -25,9 +27,14 @@ public final class KeeperCounters {
     /** Times that a waiting append has found Redis full. */
     public final LongAdder redisWaits = new LongAdder();
 
+    /** Events of appends that were refused for the times that they claim. */
     public final LongAdder timesRefused = new LongAdder();
+
+    /** Foreign entries that were moved to quarantine. */
     public final LongAdder quarantined = new LongAdder();
     public final StuckStripes stuck = new StuckStripes();
+
+    /** Events that keepers have copied out of memory for {@link KeeperGroup#payloads}. */
     public final LongAdder payloadsMoved = new LongAdder();
     private final Map<RefusalReason, LongAdder> refused = new EnumMap<>(RefusalReason.class);
     /** The latest refusal of each kind that health reports. */

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * the loop that owns the stripe.
  */
 public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, StripeTails {
+    /** Pause before a request that found Redis full is tried again. */
     private static final long ROOM_LOOK_MS = 200;
 
     private final Vertx vertx;
@@ -53,6 +54,8 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     private final MemoryBudget memory;
     public final KeeperCounters counters = new KeeperCounters();
     private final int count;
+
+    /** Longest time that a request waits for free memory in Redis. */
     private final long roomMs;
     private final Function<ArchivedState, Keeper> newKeeper;
 
@@ -154,6 +157,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).append(append));
+        // A refusal that depends on the stream's end may be wrong if another node has taken over the shard.
         return request == null && expectedEnd == null
                 ? promise.future()
                 : promise.future()

@@ -71,6 +71,7 @@ public final class KeeperLoop {
     /** Time until which the loop counts as catching up with the input that arrived during a pause of its own. */
     private long caughtUpNs;
 
+    /** Time until which stripes count as still opening; see {@link #openMsMax}. */
     private long openingsUntilNs;
 
     KeeperLoop(

@@ -42,6 +42,8 @@ public final class KeeperStream implements LiveStream {
      */
     public static final class Stripe {
         volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
+
+        /** The ordinals of refused appends that the archive doesn't account for yet. */
         public volatile List<OrdinalRange> voided = List.of();
         /** The watermark that was last reported to the keeper. */
         public volatile Position folded = Position.ZERO;
@@ -68,6 +70,7 @@ public final class KeeperStream implements LiveStream {
         /** The most events that a read has asked for since the keeper last checked. */
         public volatile int readDepth;
 
+        /** See {@link LiveStream#liveLogAtOpening}. */
         public volatile FoldStatus.@Nullable LiveLog liveLogAtOpening;
 
         /** Returns {@link #readDepth}, and resets it. */
@@ -102,6 +105,8 @@ public final class KeeperStream implements LiveStream {
 
     private final Function<KeeperStream, Future<Void>> opener;
     private final List<Stripe> stripes;
+
+    /** Callbacks for new events. Followers keep the stream awake, while {@link #watchers} let it become idle. */
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 

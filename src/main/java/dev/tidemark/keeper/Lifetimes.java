@@ -23,9 +23,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finishes and expires streams whose time is over. A lifetime runs from the server's time of the last append, which the
- * newest id shows, or from a later time in the stream's record. Missing knowledge can only postpone the end. Any
- * thread; futures complete on the caller's context.
+ * Finishes and expires streams whose time is over. {@code finish_after_idle} <i>finishes</i> a stream: a last event
+ * closes it for appends. {@code expire_after} and {@code expire_at} make it <i>expire</i>: it is deleted. A
+ * <i>lifetime</i> is the duration of one of these settings. It runs from the server's time of the last append, which
+ * the newest id shows, or from a later time in the stream's record. For an adopted stream, it runs from the time when
+ * its key disappeared. Missing knowledge can only postpone the end. Any thread; futures complete on the caller's
+ * context.
  */
 public final class Lifetimes {
 
@@ -56,6 +59,8 @@ public final class Lifetimes {
     private final StreamDirectory streams;
     private final AdoptionSources sources;
     private final Clock clock;
+
+    /** The reads and writes that came while the clock wasn't trusted. */
     final UsesDuringClockJump doubted;
     private volatile RemovalLog removals;
 
@@ -92,12 +97,14 @@ public final class Lifetimes {
         doubted.settle();
     }
 
-    // ---- deadlines, in Unix milliseconds; Long.MAX_VALUE for never. For a closed stream they may be too early.
+    // ---- deadlines, in Unix milliseconds; Long.MAX_VALUE for never. Before a stream is opened, they may be too early.
 
+    /** The time from which {@code expire_after} counts. */
     private static long lifeSinceMs(KeeperStream stream) {
         return Math.max(idleSinceMs(stream), stream.entry.record().lifeFromMs());
     }
 
+    /** The time of the last write, from which {@code finish_after_idle} counts. */
     private static long idleSinceMs(KeeperStream stream) {
         StreamRecord record = stream.entry.record();
         if (stream.adoption() != null) {
@@ -121,7 +128,7 @@ public final class Lifetimes {
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
-        // A closed stream's finish doesn't count yet, because the opening may find it lost.
+        // The finish of a stream that isn't opened doesn't count yet, because the opening may find it lost.
         return stream.finish() != null && (stream.isIdle() || stream.snapshot().isOpen())
                 ? Long.MAX_VALUE
                 : after(
@@ -150,6 +157,10 @@ public final class Lifetimes {
                 Math.min(Math.max(expiresMs(stream), stream.life.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
+    /**
+     * True if a deadline has passed for certain: the clock is trusted, no use waits to be recorded, and this owner
+     * knows the stream's true end.
+     */
     private boolean isOver(KeeperStream stream, long atMs) {
         return atMs <= clock.retentionMs()
                 && clock.trouble().isEmpty()
@@ -221,6 +232,7 @@ public final class Lifetimes {
                                 : Future.succeededFuture())));
     }
 
+    /** Deletes an expired stream, or postpones that until the collections have copied its events. */
     private Future<Void> removeIfCopied(KeeperStream stream) {
         CollectionHooks collections = streams.collectionHooks;
         return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
@@ -257,6 +269,7 @@ public final class Lifetimes {
                 }));
     }
 
+    /** Sets {@code expire_after}, and starts that lifetime now. */
     private Future<?> begin(KeeperStream stream, long lifetimeMs) {
         if (lifetimeMs != stream.settings().expireAfterMs() || stream.settings().expireAtMs() != Units.NONE) {
             return streams.update(
@@ -299,6 +312,8 @@ public final class Lifetimes {
     private Future<Void> recordKeyState(KeeperStream stream) {
         AdoptionSources.Key key = stream.adoption() == null ? AdoptionSources.Key.UNKNOWN : sources.key(stream);
         long goneMs = stream.entry.record().keyGoneMs();
+        // Write nothing if the key's state is unknown or recorded already, or if the clock can't be trusted for the
+        // time.
         if (key == AdoptionSources.Key.UNKNOWN
                 || (key == AdoptionSources.Key.GONE) == (goneMs != 0)
                 || (key == AdoptionSources.Key.GONE && !clock.doubt().isEmpty())
@@ -313,15 +328,18 @@ public final class Lifetimes {
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         doubted.written(stream);
+        // The record must name a newer stored format before the first event that needs it.
         if (ReservedType.areImported(events) && stream.entry.record().storedFormat() < StoredFormat.ERASURES) {
             return streams.catalog
                     .revise(stream.entry, record -> record.withEventsFormat(StoredFormat.ERASURES))
                     .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
         }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
+            // A renewal without times serves only to give the record the format that a finish needs.
             Problem refusal = stream.life.refusalOfFinish();
             return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
         }
+        // An imported id doesn't show the time of its append, so the record must.
         long lifetimeMs = events.get(0).importId() == null
                 ? Units.NONE
                 : stream.settings().lifetimeMs();
@@ -358,6 +376,7 @@ public final class Lifetimes {
                 : Future.succeededFuture();
     }
 
+    /** Stores the times of the last write and the last read in the stream's record; 0 leaves a time as it is. */
     private Future<Void> renewLifetime(KeeperStream stream, long writeMs, long readMs) {
         return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(writeMs, readMs, 0)));
     }

@@ -17,8 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, changes and deletes the members of spread streams in one shard. Changes to one stream name run one at a
- * time, under the {@link StreamDirectory}'s lock of that name. Any thread; futures complete on the caller's context.
+ * Creates, changes and deletes the members of spread streams in one shard. The <i>head</i> is member 0, whose record
+ * the other members copy. Changes to one stream name run one at a time, under the {@link StreamDirectory}'s lock of
+ * that name. Any thread; futures complete on the caller's context.
  */
 public final class MemberDirectory {
     private final StreamDirectory streams;
@@ -146,6 +147,7 @@ public final class MemberDirectory {
         return there == null ? create(head, index) : streams.remove(there).compose(removed -> create(head, index));
     }
 
+    /** True if the head's record calls for a member with this index. */
     private static boolean wants(StreamRecord head, int index) {
         Membership of = head.membership();
         return of != null

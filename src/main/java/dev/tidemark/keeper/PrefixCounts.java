@@ -64,6 +64,7 @@ final class PrefixCounts {
         return sum;
     }
 
+    /** The count for a prefix, without the names that are being changed. */
     private long settled(String prefix) {
         Long known = counts.remove(prefix);
         long count = known == null ? walk(prefix) : known;

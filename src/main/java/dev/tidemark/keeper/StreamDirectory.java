@@ -59,7 +59,8 @@ import org.slf4j.LoggerFactory;
  * Finds, creates, changes and deletes the streams of a shard by name. The {@link Catalog} stores each change, and this
  * class passes it on to the keepers and to the sources of adopted streams.
  *
- * <p>Changes to one name run one at a time: {@code changes} is an asynchronous lock for each name. Look-ups never wait.
+ * <p>Changes to one name run one at a time: {@link #nameLocks} is an asynchronous lock for each name. Look-ups never
+ * wait.
  */
 public final class StreamDirectory implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
@@ -73,6 +74,8 @@ public final class StreamDirectory implements Streams {
     private final AdoptionSources sources;
     private final boolean autoCreate;
     final StreamCount count;
+
+    /** Counts the streams that lists show, by prefix. */
     final PrefixCounts listed = new PrefixCounts(this);
     final Clock clock;
     final CallerContext callers;
@@ -84,6 +87,7 @@ public final class StreamDirectory implements Streams {
     /** Null until the shard has a collection. */
     volatile @Nullable CollectionHooks collectionHooks;
 
+    /** See {@link #watchYoung}. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
     /** The streams that have changed since the last {@link #takeChanged}. */
@@ -137,7 +141,7 @@ public final class StreamDirectory implements Streams {
 
     /** Adds a stream that the start has found. */
     public void found(CatalogEntry entry) {
-        KeeperStream stream = stream(entry, false);
+        KeeperStream stream = stream(entry, /* isNew= */ false);
         awake.put(stream.name().value(), stream);
         count.addAnyway(stream);
     }
@@ -457,6 +461,7 @@ public final class StreamDirectory implements Streams {
         return expiry == null ? putInTurn(name, changed) : expiry.compose(decided -> putInTurn(name, changed));
     }
 
+    /** Creates the stream or changes its settings, under the lock of its name. */
     private Future<Created> putInTurn(StreamName name, Map<Setting, ?> changed) {
         return nameLocks.run(name, () -> {
             KeeperStream there = find(name);
@@ -538,7 +543,7 @@ public final class StreamDirectory implements Streams {
     }
 
     private Future<Created> create(StreamName name, Map<Setting, ?> changed, @Nullable Adoption adoption) {
-        return create(catalog.draft(name, changed, adoption), true);
+        return create(catalog.draft(name, changed, adoption), /* isNew= */ true);
     }
 
     /**
@@ -556,6 +561,8 @@ public final class StreamDirectory implements Streams {
         if (others != null) {
             others.creating(stream);
         }
+        // First delete any journal that an earlier stream of this name has left, so that the new one inherits no
+        // groups.
         return new JournalDirectory(this)
                 .deleteOf(name)
                 .compose(alone -> catalog.create(stream.entry))
@@ -601,6 +608,7 @@ public final class StreamDirectory implements Streams {
                 .map(new Created(stream, false));
     }
 
+    /** Refuses a longer acceptance window for a finished stream, whose finish must stay the last event. */
     private static Future<Void> checkWindow(KeeperStream stream, StreamSettings settings) {
         return !stream.life.mayEnd()
                         || settings.acceptanceWindowMs() <= stream.settings().acceptanceWindowMs()
@@ -708,8 +716,8 @@ public final class StreamDirectory implements Streams {
                     .compose(folded -> keepers.close(stream))
                     .compose(closed -> catalog.renew(stream.entry, past, nowMs))
                     .map(renewal -> {
-                        KeeperStream fresh = stream(renewal.next(), true);
-                        KeeperStream kept = stream(renewal.past(), false);
+                        KeeperStream fresh = stream(renewal.next(), /* isNew= */ true);
+                        KeeperStream kept = stream(renewal.past(), /* isNew= */ false);
                         awake.put(past.value(), kept);
                         awake.put(stream.name().value(), fresh);
                         count.addAnyway(stream);

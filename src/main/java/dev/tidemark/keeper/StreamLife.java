@@ -8,7 +8,10 @@ import io.vertx.core.Future;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One stream's finish, and the state that delays its expiry. Read by any thread. */
+/**
+ * The state of one stream's end: its finish, which is the last event, and what delays its deletion once it has expired.
+ * Read by any thread.
+ */
 public final class StreamLife {
     final AppendGate gate = new AppendGate();
 

@@ -9,13 +9,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shares one connection fairly among its subscriptions. Subscriptions that wait for room in the connection's buffer
- * write one batch each, in rotation. A subscription also needs a <i>turn</i>, which is a permit, to start or to read
- * history. There are only a few turns, so the connection needs no queue of events. Runs on the connection's event loop.
+ * write one batch each, in rotation. A subscription also needs a <i>permit</i> to start or to read history. There are
+ * only a few permits, so the connection needs no queue of events. Runs on the connection's event loop.
  */
 public final class ConnectionScheduler {
     private static final int READS_MAX = 4;
     private static final int STARTS_MAX = 32;
-    /** Time after which an unfinished turn is freed, so that an unreachable shard blocks no other subscription. */
+    /**
+     * Time after which a permit that wasn't returned is freed, so that an unreachable shard blocks no other
+     * subscription.
+     */
     private static final long LAPSE_MS = 1_000;
     /** Most subscriptions that are served before the event loop can do other work. */
     private static final int ROUND_MAX = 256;
@@ -24,6 +27,8 @@ public final class ConnectionScheduler {
     private final EventLoop loop;
     private final Permits reads = new Permits(READS_MAX);
     private final Permits starts = new Permits(STARTS_MAX);
+
+    /** The subscriptions that wait for room in the connection's buffer, in the order in which they are served. */
     private final Set<Subscription> writers = new LinkedHashSet<>();
 
     /** The subscription that may write one batch now, although others wait. */
@@ -51,7 +56,7 @@ public final class ConnectionScheduler {
     }
 
     /**
-     * Takes a turn to read a page of history, or queues the subscription and returns null.
+     * Takes a permit to read a page of history, or queues the subscription and returns null.
      *
      * @param hasWoken true if the subscription was parked just before; it then goes before those that read history
      */
@@ -103,13 +108,15 @@ public final class ConnectionScheduler {
         return first;
     }
 
-    /** A fixed number of turns, for reads or for starts, and the subscriptions that wait for one. */
+    /** A fixed number of permits, for reads or for starts, and the subscriptions that wait for one. */
     private final class Permits {
         private final Set<Subscription> waiting = new LinkedHashSet<>();
         /** The waiting subscriptions that go first. */
         private final Set<Subscription> urgent = new LinkedHashSet<>();
 
         private int free;
+
+        /** The subscription that was just taken from the queue, and so may get a permit although others wait. */
         private @Nullable Subscription called;
 
         Permits(int turns) {
@@ -151,6 +158,7 @@ public final class ConnectionScheduler {
                 free++;
                 drained();
             });
+            // If the permit has lapsed already, its page may still be used as long as the connection has room.
             return () -> over.tryComplete() || isWritable.getAsBoolean();
         }
     }

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Schedules the delivery to the followers of one stream on one event loop. The followers are called members here. A
+ * Schedules the delivery to the followers of one stream on one event loop. The followers are called members here; they
+ * have nothing to do with the members of a spread stream. A
  * <i>round</i> serves each member once, and covers all notifications since the last round.
  *
  * <p>A round serves only some members in each task, so that the loop can do other work in between. The pause after a
@@ -46,10 +47,14 @@ public final class FanOut<M> {
 
     // The other fields belong to the loop.
     private final List<M> members = new ArrayList<>();
+
+    /** Number of members that haven't left. */
     private int live;
     private boolean inRound;
     private boolean anotherRound;
     private int nextMember;
+
+    /** Time that the current round has spent serving, without the breaks between its tasks. */
     private long roundNs;
     private long pausedUntilNs;
 
@@ -113,6 +118,7 @@ public final class FanOut<M> {
         turn();
     }
 
+    /** Serves the next members in one task of the loop, and ends the round after the last. */
     private void turn() {
         long startNs = clock.monotonicNs();
         int stop = Math.min(members.size(), nextMember + membersPerTurn);

@@ -68,8 +68,11 @@ public final class ManyTails {
     /** The timer tick at which each running read began, by the index of its name. */
     private final Map<Integer, Integer> underWay = new HashMap<>();
 
+    /** Number of names whose first read has begun. */
     private int begun;
     private int ticks;
+
+    /** Bytes of JSON in {@link #page}. {@link #allBytes} also counts the entries in {@link #early}. */
     private long pageBytes;
     private long allBytes;
     private boolean isStepDue;
@@ -119,6 +122,8 @@ public final class ManyTails {
         }
         boolean hasSpare = memory.hasSpare();
         extendPage(hasSpare);
+        // End the page early if it is full, if its time is up, or if memory is short and no running read is likely to
+        // end soon.
         boolean isStuck = underWay.values().stream().noneMatch(this::isRecent);
         boolean isEnough = pageBytes >= PAGE_BYTES || ticks >= PAGE_TICKS || (!hasSpare && isStuck);
         if (page.size() == query.names.size() || (isEnough && !page.isEmpty())) {
@@ -128,6 +133,8 @@ public final class ManyTails {
             early.clear();
             return;
         }
+        // The next entry has neither a result nor a running read, so its short read was cut. Read it with the full
+        // limit.
         if (page.size() < begun && !underWay.containsKey(page.size())) {
             peek(page.size(), query.bytesMax);
         }
@@ -142,6 +149,9 @@ public final class ManyTails {
         return ticks - beat < 2;
     }
 
+    /**
+     * Moves finished entries to the page, in order. When the page's time is up, an overdue read becomes a failed entry.
+     */
     private void extendPage(boolean hasSpare) {
         while (pageBytes < PAGE_BYTES) {
             int next = page.size();

@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one call of {@link Reads#await}, on the caller's event loop. The call holds a reference to the stream's object,
- * so an idle stream wakes as the same object and notifies this watcher.
+ * Runs one call of {@link Reads#await}, on the caller's event loop. It waits for the next event on behalf of
+ * <i>parked</i> subscriptions, which keep only a cursor. The call holds a reference to the stream's object, so an idle
+ * stream wakes as the same object and notifies this watcher.
  */
 final class ParkedWait {
     private final StreamReads reads;
@@ -67,6 +68,7 @@ final class ParkedWait {
         }
     }
 
+    /** Returns the seam if the cursor is still at the stream's end, and otherwise {@link Quiet#NO}. */
     private Quiet compare() {
         try {
             Seam seam = reads.mayPark(stream) ? reads.knownSeam(stream) : null;

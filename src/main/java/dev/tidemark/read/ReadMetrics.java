@@ -41,17 +41,17 @@ public final class ReadMetrics {
         of(origin).events.add(count);
     }
 
-    /** Records the time from a request to its first events, which came from {@code place}. */
+    /** Records the time from a request to its first events, which came from {@code origin}. */
     public void first(Origin origin, long ns) {
         of(origin).firstEvents.add(ns);
     }
 
-    /** Number of events that were read from {@code place}. */
+    /** Number of events that were read from {@code origin}. */
     public long events(Origin origin) {
         return of(origin).events.sum();
     }
 
-    /** Times from a request to its first events, for requests whose first events came from {@code place}. */
+    /** Times from a request to its first events, for requests whose first events came from {@code origin}. */
     public DurationHistogram firstEvents(Origin origin) {
         return of(origin).firstEvents;
     }

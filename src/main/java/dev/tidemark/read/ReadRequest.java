@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param after cursor or event id as sent, exclusive; null for the start
  * @param before cursor or event id as sent, exclusive; null for the tail
- * @param fromMs first {@code at} wanted, Unix milliseconds; null for no bound
- * @param toMs first {@code at} not wanted; null for no bound
+ * @param fromMs first event time wanted, Unix milliseconds; null for no bound
+ * @param toMs first event time not wanted; null for no bound
  * @param limit most events wanted; {@link Long#MAX_VALUE} for no limit
  * @param descending true for newest first
  * @param view says if provisional events are included

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * sides. A position is {@link Position#ZERO} if there is no such event.
  *
  * @param earliest oldest event that can still be read
- * @param watermark W; in a shard of a cluster, only as far as the tier has the events
+ * @param watermark W, the newest archived event; in a shard of a cluster, only as far as the tier has the events
  * @param firstLive oldest event in the live log
  * @param frontier position up to which order is final
  * @param tail newest acknowledged event

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * ordinary subscription and keeps only the cursor, so that the stream can become idle. The subscriber notices neither.
  *
  * <pre>
- *   QUEUED ──a turn──> STARTING ──hello──> RUNNING
+ *   QUEUED ──permit──> STARTING ──hello──> RUNNING
  *     ^                   │ at an idle end    │ no event for a while
  *     '─────news────── PARKED <───────────────'
  * </pre>
@@ -46,7 +46,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private final Parking parking;
 
     private State state = State.QUEUED;
-    /** Cleans up the current state: ends its turn, its timer or its wait. */
+    /** Cleans up the current state: returns its permit, or ends its timer or its wait. */
     private Runnable leave = () -> {};
 
     private SubscribeRequest request;
@@ -95,6 +95,8 @@ public final class SharedSubscription implements Subscription, Subscriber {
         };
         String after = Objects.requireNonNullElse(request.after(), SubscriptionStart.LATEST);
         Cursor cursor = Cursor.parseOrNull(after);
+        // A first start at a cursor or at the end may park at once, without waking an idle stream. Any other
+        // subscribes.
         if (greeted != null || request.tail() > 0 || (cursor == null && !after.equals(SubscriptionStart.LATEST))) {
             subscribe();
         } else {

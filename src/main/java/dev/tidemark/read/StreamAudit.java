@@ -22,7 +22,7 @@ public record StreamAudit(Generation generation, long checkedMs, List<Stripe> st
      *
      * @param appended the last ordinal that the keeper acknowledged
      * @param archived events counted by the archive, pruned ones included
-     * @param live events above W, counted in Redis, and those that only memory still has
+     * @param live events above the watermark W, counted in Redis, and those that only memory still has
      * @param lost events that the archive has recorded as lost, and entries that an adopted stream missed since W
      * @param voided ordinals of refused appends, counted by the archive up to W, and by keeper and entries above W
      * @param pending ordinals of a known loss that the archive hasn't recorded yet

@@ -207,6 +207,8 @@ public final class StreamReads implements Reads, Audits.Port {
     private Future<Scan> scan(StreamName name, ReadRequest request, int checksLeft) {
         return useAndRead(name, source -> {
             long behind = source.generation().isAdopted() ? ports.behind().applyAsLong(source.stream()) : 0;
+            // Unread entries exist, or the key wasn't polled yet. -1 means that Redis is unreachable, where waiting
+            // wouldn't help.
             boolean catchesUp = behind > 0 || behind < -1;
             if (catchesUp && checksLeft > 0) {
                 Promise<Scan> later = Promise.promise();
@@ -306,6 +308,7 @@ public final class StreamReads implements Reads, Audits.Port {
         if (range.descending() || !endsInArchive(stream)) {
             return opened.get();
         }
+        // Try the archive alone, which leaves the stream idle. Open the stream only if that page may lack something.
         Position last = source.archive().watermark();
         return source.onWorker(Executors.callable(source.archive()::open))
                 .compose(ready -> RangeRead.ofArchive(source, range.after()).next(events, bytesMax))
@@ -505,6 +508,7 @@ public final class StreamReads implements Reads, Audits.Port {
         } catch (Problem refused) {
             result = Future.failedFuture(refused);
         }
+        // If an adopted key was recreated during the read, tell the client to reconnect, instead of "not found".
         return stream == null || result.succeeded() || stream.adoption() == null
                 ? result
                 : result.recover(failure -> Future.failedFuture(
@@ -524,6 +528,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return counted(source);
     }
 
+    /** Returns a source whose reads of the archive may leave out events that don't match the filter. */
     private StreamSource thinned(LiveStream stream, Filter filter) {
         StreamSource source = source(stream, ports.searchWorkers());
         source.thinBy(filter);

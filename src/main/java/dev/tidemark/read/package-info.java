@@ -6,9 +6,10 @@
  * the keepers' immutable snapshots, so they need no locks. Archives are read on workers. Reads that wait for the tier
  * and reads with a filter each have workers of their own.
  *
- * <p><b>Words.</b> A stripe's memory has all events above its <i>floor</i>. A <i>rising</i> read goes from old to new,
- * and a <i>falling</i> one from new to old. The <i>live view</i> includes provisional events, and the <i>sealed
- * view</i> only final ones. Provisional events are delivered in the order of arrival, so a cursor may also hold an
+ * <p><b>Words.</b> W is the watermark. A stripe's memory has all events above its <i>floor</i>. A <i>rising</i> read
+ * goes from old to new, and a <i>falling</i> one from new to old. The <i>live view</i> includes provisional events, and
+ * the <i>sealed view</i> only final ones. Provisional events are delivered in the order of arrival, so a cursor may
+ * also hold an
  * <i>arrival floor</i> for each stripe: the entry id up to which the reader has all arrivals.
  *
  * <p><b>Reading order.</b> Begin with {@code Reads}, the interface, and {@code StreamReads}, which implements it for

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * is only read. Blocks.
  *
  * <p>Objects keep their names below the folder of their shard. So comparing the two listings shows what is left to
- * copy, wherever an earlier run ended. Each shard also gets the source's last claim, so that the epochs of its owners
- * are higher than those in the objects' names. After a clean stop, that claim is a {@link StopMark} of the shard's
- * streams, with the server's id reservation. The {@link InitMarker} is written first and last, and keeps nodes from
- * starting in between.
+ * copy, wherever an earlier run ended. Each shard also gets the source's last claim, the object by which a server
+ * became the tier's owner, so that the epochs of its owners are higher than those in the objects' names. After a clean
+ * stop, that claim is a {@link StopMark} of the shard's streams, with the server's id reservation. The {@link
+ * InitMarker} is written first and last, and keeps nodes from starting in between.
  */
 public final class ClusterInit {
     /** Most attempts to list a source, whose server may remove objects meanwhile. */
@@ -43,6 +43,7 @@ public final class ClusterInit {
     private final Options options;
     private final TierMirror mirror;
 
+    /** The young streams in the source's shared queue. */
     private CopiedQueue young = CopiedQueue.NONE;
 
     /**

@@ -33,8 +33,8 @@ import java.util.function.Consumer;
  */
 public final class ClusterRestore {
     /**
-     * Name of each shard's first claim. It has no marker of a clean stop, so the first owner reports the possible loss
-     * of the events since the backup.
+     * Name of each shard's first claim, the object that names an owner of its tier. It has no marker of a clean stop,
+     * so the first owner reports the possible loss of the events since the backup.
      */
     private static final String CLAIM = "owner/0000000001_restore";
 
@@ -146,6 +146,7 @@ public final class ClusterRestore {
                 add(stream, 0, "", wanted);
             }
         }
+        // Each member of a spread stream has its own part of the backup, and goes to its own shard.
         for (int member = 0; member < membersMax; member++) {
             MemberStore part = new MemberStore(backup, member);
             for (TierContents.StoredStream stream : TierContents.of(part).streams()) {

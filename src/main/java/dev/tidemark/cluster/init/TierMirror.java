@@ -173,6 +173,7 @@ final class TierMirror {
         }
     }
 
+    /** Lists the target's objects with a prefix, without the markers of stored formats. */
     private List<Stored> withoutMarks(String prefix) throws IOException {
         return target.list(prefix).stream()
                 .filter(object -> !FormatMark.isMark(object.name()))

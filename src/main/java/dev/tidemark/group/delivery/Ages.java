@@ -34,6 +34,8 @@ record Ages(JournaledGroups journaled, Group group) {
             return 0L;
         }
         TrackedEvent first = group.pending.firstEntry().getValue();
+        // If the lowest pending event was never scheduled, it is the oldest. Otherwise ids don't show the order of due
+        // times.
         if (first.dueMs == 0) {
             return sinceMs(first) == 0 ? null : Math.max(0, wallMs() - sinceMs(first));
         }
@@ -105,7 +107,11 @@ record Ages(JournaledGroups journaled, Group group) {
         private final Reads.Scan scan;
         private final KeyPath path;
         private final @Nullable Sieve sieve;
+
+        /** The time of the last event that was read. */
         private long reachedMs;
+
+        /** The earliest due time so far. */
         private long dueMs = Long.MAX_VALUE;
         private int eventsLeft = SCAN_EVENTS;
         private long bytesLeft = ReadAhead.PAGE_BYTES;
@@ -133,6 +139,10 @@ record Ages(JournaledGroups journaled, Group group) {
             });
         }
 
+        /**
+         * Lowers {@link #dueMs} to the earliest due time among these events. No event counts as due before its own
+         * time.
+         */
         private void note(Slice events) {
             Chunk chunk = events.chunk();
             for (int i = events.from(); i < events.to() && dueMs > reachedMs; i++) {

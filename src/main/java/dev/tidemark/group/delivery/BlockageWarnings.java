@@ -12,7 +12,15 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the warnings that explain why waiting events hold up a group, and which setting helps. */
+/**
+ * Builds the warnings that explain why a group delivers no new events, and which setting helps.
+ *
+ * <p>The usual cause is that pending events which no consumer works on fill a limit. Such an event is <i>delayed</i>
+ * (released, with a pause before its next delivery), <i>scheduled</i> (not due before a set time; the texts call it a
+ * job), or <i>waiting</i> in the <i>queue</i> of its {@code order_key}, after earlier events of that key. The limits
+ * are {@code max_pending}, {@code max_waiting}, and the caps on pending and dead events for each group and for the
+ * process. Each {@code room} method of {@link Group} returns how many more events one of these limits allows.
+ */
 final class BlockageWarnings {
     /**
      * Number of events without a key that indicates a mistyped path. A group that has passed fewer events in all warns
@@ -22,11 +30,14 @@ final class BlockageWarnings {
 
     private BlockageWarnings() {}
 
+    /** Joins the texts that aren't empty. */
     static String join(String... texts) {
         return Stream.of(texts).filter(text -> !text.isEmpty()).collect(Collectors.joining("; "));
     }
 
-    /** False if no warning can apply. Cheap. */
+    /**
+     * A cheap test that lets callers skip the read for {@link #of}: false if the group has nothing that could block it.
+     */
     static boolean isPossible(Group group) {
         return !group.scheduled.isEmpty()
                 || group.settings.delayMs() > 0
@@ -43,6 +54,7 @@ final class BlockageWarnings {
     static String of(JournaledGroups journaled, Group group, boolean hasMore, Map<Position, String> keys) {
         KeyQueues.Backlog queue = blockingQueue(group);
         String full = fullness(journaled, group);
+        // No key is to blame. A cap comes first; delayed and scheduled events matter only if new events wait for them.
         if (queue == null) {
             return full.isEmpty() && hasMore ? delays(journaled, group) : full;
         }
@@ -73,6 +85,7 @@ final class BlockageWarnings {
     /** Warns that all events lack the path of {@code order_key} or {@code due_at}; empty if that isn't so. */
     static String wrongPath(Group group) {
         Tally tally = group.tally;
+        // The number of events whose path was looked up. Stay silent if any had a value there, or if too few were seen.
         long all = tally.passed() - tally.filtered() - tally.missed();
         if (group.hasSeenKey || group.keyless < Math.max(1, Math.min(KEYLESS_MIN, all))) {
             return "";
@@ -86,6 +99,7 @@ final class BlockageWarnings {
 
     /** Warns of a dead letter that no handler has seen, because its due time is invalid; empty if there is none. */
     static String wrongTime(JournaledGroups journaled, Group group) {
+        // A negative dueMs is DueTime's error code for a value that isn't a valid time.
         return group.settings.dueAt() == null
                 ? ""
                 : group.dead.values().stream()
@@ -96,7 +110,12 @@ final class BlockageWarnings {
                         .orElse("");
     }
 
-    /** Warns that events of an ordered group wait for a postponed one; empty if none do. */
+    /**
+     * Warns that an ordered group is blocked, because a consumer has postponed an event and later ones exist; else
+     * empty.
+     *
+     * @param hasMore true if the stream has events above the group's position
+     */
     static String postponedTurn(JournaledGroups journaled, Group group, boolean hasMore) {
         TrackedEvent awaited = group.awaited();
         return awaited == null || (!hasMore && group.pending.higherKey(awaited.id) == null)
@@ -113,8 +132,14 @@ final class BlockageWarnings {
         return longest == null || longest.events() < 2 ? null : longest;
     }
 
+    /**
+     * True if events wait for their key, and the group can't pass another event. A group that has merely reached its
+     * number of keys doesn't count: its consumers are busy, and no queue is to blame.
+     */
     private static boolean isFullOfWaiting(Group group) {
-        // A retried dead letter can wait for its key too.
+        // Pending events that are in none of the four sets wait for their key. Unlike keys.waiting(), this includes
+        // events that were delivered before, such as a retried dead letter. Only "above 0" matters below, so the
+        // overlap of the two counts does no harm.
         int queued = group.pending.size()
                 - group.held.size()
                 - group.delayed.size()
@@ -125,10 +150,12 @@ final class BlockageWarnings {
                 && (group.roomToTrack() == 0 || (group.roomToPass() == 0 && group.roomForKeys() > 0));
     }
 
+    /** True if delayed events use at least half of {@code max_pending}. */
     private static boolean isMostlyDelayed(Group group) {
         return 2 * group.delayed.size() >= group.settings.pendingMax();
     }
 
+    /** Names the limit that waiting events have filled. {@code longest} describes the longest queue of a key. */
     private static String longQueue(Group group, String longest) {
         String limit = "max_waiting";
         String advice = "raise max_waiting";
@@ -144,6 +171,7 @@ final class BlockageWarnings {
                 + "; if that event is stuck, acknowledge it, or end its wait with groups retry --delayed";
     }
 
+    /** Warns that scheduled or delayed events fill {@code max_pending}; empty if they don't. */
     private static String delays(JournaledGroups journaled, Group group) {
         if (!group.scheduled.isEmpty() && group.roomToSchedule() == 0) {
             return "no new events are delivered, because the server has used three quarters of its room for "
@@ -153,6 +181,7 @@ final class BlockageWarnings {
                     + "; raise max_pending, or use delay";
         }
 
+        // Both calls return the room left under max_pending, which a group with order_key counts differently.
         boolean isFull = group.keys == null ? group.roomToWake() == 0 : group.roomToPass() == 0;
         if (!isFull || !isMostlyDelayed(group)) {
             return "";
@@ -170,6 +199,7 @@ final class BlockageWarnings {
     /** Describes the time until an event is due, rounded up to a unit that is easy to read. */
     private static String dueIn(JournaledGroups journaled, Group group, TrackedEvent tracked) {
         long ms = Math.max(1, group.dueAtMs(tracked) - journaled.ports.nowMs());
+        // Days, hours or minutes, whichever is the largest to fit five times; otherwise seconds.
         long unitMs = LongStream.of(86_400_000, 3_600_000, 60_000)
                 .filter(unit -> ms >= 5 * unit)
                 .findFirst()

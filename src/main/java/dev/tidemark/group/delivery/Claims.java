@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /** Runs one {@link Claim}. The events are read first; then the claim is decided again, from the state of that moment. One event loop. */
 final class Claims {
 
+    /** A claim of any consumer's events checks at most this many for each event that it may return, as in Redis. */
     private static final int CHECKS_EACH = 10;
 
     private final JournaledGroups journaled;
@@ -30,7 +31,9 @@ final class Claims {
     /** The first pending event that wasn't checked. */
     private Position next = Position.ZERO;
 
-    /** The blanks that the claim drops although they aren't idle. */
+    /**
+     * The erased events that the claim drops although they were delivered more recently than {@link Claim#idleMsMin}.
+     */
     private Set<Position> freshBlanks = Set.of();
 
     Claims(JournaledGroups journaled, Group group, PendingActions actions, Claim claim) {
@@ -66,6 +69,7 @@ final class Claims {
                 .compose(found -> journaled.has(group) ? journaled.afterStored(decide(ids, found, handed)) : absent());
     }
 
+    /** Fails with "not found", once the group's deletion is stored. */
     private Future<Claimed> absent() {
         return journaled
                 .journal
@@ -87,6 +91,7 @@ final class Claims {
         return ids.filter(id -> mayDrop(id) && !qualifies(id)).toList();
     }
 
+    /** True if an erased event is pending, and within this claim's reach. */
     private boolean mayDrop(Position blank) {
         TrackedEvent tracked = group.pending.get(blank);
         return tracked != null && (claim.kind() == Claim.Kind.OWN ? qualifies(tracked) : group.mayDeliver(tracked));
@@ -122,6 +127,8 @@ final class Claims {
                 continue;
             }
             TrackedEvent limited = isLimited() && !isBlank ? group.pending.get(id) : null;
+            // An event that has failed repeatedly is delivered without others, so it is either the claim's only event
+            // or ends it.
             boolean alone = limited != null && group.goesAlone(limited);
             if (limited != null && group.isUsedUp(limited)) {
                 usedUp.add(limited);
@@ -137,6 +144,7 @@ final class Claims {
         return ids;
     }
 
+    /** True if the claim may have this event. One that isn't pending qualifies only for a forced claim. */
     private boolean qualifies(Position id) {
         TrackedEvent tracked = group.pending.get(id);
         return tracked == null
@@ -166,6 +174,7 @@ final class Claims {
                         claim.idleMsMin(), journaled.ports.clock().wallMs());
     }
 
+    /** Assigns the events that were read and still qualify, and builds the response. */
     private Claimed decide(List<Position> ids, Fetch found, Lease handed) {
         actions.stopAt(found.gone);
         Gap loss = group.stoppingLoss();
@@ -185,6 +194,7 @@ final class Claims {
                 assign(id, givenMs);
                 events.add(event);
             } else if (event == null && !found.gone.containsKey(id)) {
+                // The read stopped before this event, so the client must continue here.
                 next = next.equals(Position.ZERO) ? id : Position.min(next, id);
             }
         }

@@ -3,17 +3,25 @@ package dev.tidemark.group.delivery;
 /** A group's state for one consumer. */
 final class ConsumerState {
 
+    /** Number of recent takes whose tickets are remembered, to recognise a repeated take. */
     private static final int TICKETS = 8;
 
+    /** Number of pending events that this consumer received last, whether it still holds them or not. */
     int pending;
+
+    /** Number of events that this consumer is working on: delivered, and neither settled nor timed out. */
     int held;
 
     /** Time of the consumer's last call, monotonic milliseconds. */
     long seenMs;
 
-    /** True while the consumer holds an event that was delivered alone. Not stored. */
+    /**
+     * True while the consumer holds an event that was delivered without others, because it had failed repeatedly. Not
+     * stored.
+     */
     boolean holdsAlone;
 
+    /** A ring buffer, whose last write was at the index {@link #newest}. A ticket of 0 means none. */
     private final long[] tickets = new long[TICKETS];
     private int newest;
 

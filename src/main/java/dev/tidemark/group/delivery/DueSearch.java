@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The {@link Search} of a group with {@code due_at}. Every passed event begins as scheduled, so one {@code Change.Hold}
- * covers them all, in the same journal record as the new position. {@link PendingActions#makeScheduledDue} then makes events due or dead.
- * One event loop.
+ * The {@link Search} of a group with {@code due_at}. Every passed event begins as scheduled, so one {@link
+ * Change.SetState} covers them all, in the same journal record as the new position. {@link
+ * PendingActions#makeScheduledDue} then makes events due or dead. One event loop.
  */
 final class DueSearch implements Search {
     private final JournaledGroups journaled;
@@ -50,7 +50,11 @@ final class DueSearch implements Search {
         final List<Position> ids = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
         private final long wallMs = journaled.ports.clock().wallMs();
+
+        /** Number of events that the group's limits still allow to be scheduled. */
         private int room = group.roomToSchedule();
+
+        /** Number of due events that the take still lacks. {@link #bytesWanted} is the same in bytes of JSON. */
         private int dueWanted;
         private long bytesWanted;
 
@@ -80,6 +84,8 @@ final class DueSearch implements Search {
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);
             group.suspiciousTimes.check(journaled, id, dueMs);
+            // The event is due already; a negative value would be an error code. It counts as due no earlier than its
+            // own time.
             if (dueMs >= 0 && dueMs <= wallMs) {
                 dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
                 dueWanted--;

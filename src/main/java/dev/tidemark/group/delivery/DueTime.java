@@ -22,6 +22,8 @@ final class DueTime {
     private static final long TOO_LATE = -3;
     private static final long END_MS = Instant.parse("2090-01-01T00:00:00Z").toEpochMilli();
     private static final Pattern NOW = Pattern.compile("null|0(\\.0+)?");
+
+    /** Numbers that are too small for a Unix time, and probably meant as a duration. */
     private static final Pattern SMALL_NUMBER = Pattern.compile("-\\d+|\\d{1,9}");
 
     private DueTime() {}
@@ -32,6 +34,7 @@ final class DueTime {
                 chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index), BYTES_MAX);
     }
 
+    /** Returns the due time; 0 for "at once", or a negative error code that {@link #fault} describes. */
     static long of(@Nullable String value) {
         if (value == null || NOW.matcher(value).matches()) {
             return 0;

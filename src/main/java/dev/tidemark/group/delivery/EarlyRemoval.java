@@ -7,7 +7,10 @@ import dev.tidemark.event.settings.Units;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Warns if a stream's age limit or lifetime ends before a job is due. Limits of size can't be foreseen. */
+/**
+ * Warns if a stream's age limit or lifetime ends before a job is due. A job is an event that waits for its time,
+ * because of {@code delay}, {@code due_at} or a postponement. Limits of size can't be foreseen.
+ */
 final class EarlyRemoval {
     private EarlyRemoval() {}
 
@@ -31,6 +34,8 @@ final class EarlyRemoval {
         if (stream.expireAtMs() != Units.NONE && lastDueMs >= stream.expireAtMs()) {
             return warning(Setting.EXPIRE_AT, stream, "deletes it with its jobs");
         }
+        // expire_after counts from the stream's last use. Estimate that by the newest event if the group has passed
+        // all, and else by now.
         long appendedMs = next == null && group.position.hasTime()
                 ? group.position.ms()
                 : journaled.ports.clock().wallMs();

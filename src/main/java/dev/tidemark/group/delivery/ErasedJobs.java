@@ -17,6 +17,10 @@ final class ErasedJobs {
     private final JournaledGroups journaled;
     private final Group group;
     private final PendingActions actions;
+
+    /**
+     * The stream's count of erasures when the last round began. A round checks all scheduled events, batch by batch.
+     */
     private long erasures;
 
     /** The last id that the current round has read; null between rounds. */
@@ -28,6 +32,7 @@ final class ErasedJobs {
         this.actions = actions;
     }
 
+    /** True if scheduled events may hold up others, and some of them weren't checked since the last erasure. */
     boolean hasWork() {
         return !group.scheduled.isEmpty()
                 && (group.keys != null || group.settings.ordered() || reached != null || isFull())
@@ -41,12 +46,14 @@ final class ErasedJobs {
 
     /** Checks the next batch of events. Never fails: events that can't be read keep their due time. */
     Future<Void> step(Lease room) {
+        // No round is running or needed. Check only the events that were postponed after the last round began.
         if (reached == null && erasures == journaled.source.erasures()) {
             List<Position> late = group.mayBeErased.stream().limit(IDS_AT_ONCE).toList();
             return check(late, room)
                     .andThen(read -> late.subList(0, read.result()).forEach(group.mayBeErased::remove))
                     .mapEmpty();
         }
+        // Begin a round.
         if (reached == null) {
             erasures = journaled.source.erasures();
             group.erasureCheckedThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
@@ -57,6 +64,7 @@ final class ErasedJobs {
                 .limit(IDS_AT_ONCE)
                 .map(tracked -> tracked.id)
                 .toList();
+        // The round ends with a batch that is short and was read completely.
         return check(ids, room)
                 .andThen(read -> reached =
                         read.result() == ids.size() && ids.size() < IDS_AT_ONCE ? null : ids.get(read.result() - 1))

@@ -41,6 +41,8 @@ final class Fetch {
 
     private final GroupStream source;
     private final EventLoop loop;
+
+    /** The ids that are neither found nor known to be gone yet. */
     private final NavigableSet<Position> wanted;
     private final Promise<Fetch> done = Promise.promise();
     private final ClientMemory memory;
@@ -48,6 +50,8 @@ final class Fetch {
     private final @Nullable Lease room;
 
     private long bytesLeft;
+
+    /** True if the reads must leave an idle stream idle. */
     private boolean quiet;
 
     private Fetch(JournaledGroups journaled, Collection<Position> ids, long bytesMax, @Nullable Lease room) {
@@ -101,6 +105,7 @@ final class Fetch {
         }
     }
 
+    /** Starts a scan just before the lowest wanted id, or ends the fetch. */
     private void seek() {
         if (wanted.isEmpty() || (!events.isEmpty() && (bytesLeft <= 0 || !memory.hasSpare()))) {
             done.complete(this);

@@ -30,22 +30,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one group. The stored part changes only through {@link #apply}, both in a replay of the journal and
- * afterwards. One event loop.
+ * afterwards. {@link State} explains the states of a pending event. A <i>move back</i> sets the position to an earlier
+ * event; it is the usual reason for pending events above the position. One event loop.
  */
 final class Group {
 
+    /** The delivery from which an event comes without others; see {@link #goesAlone}. */
     private static final int ALONE_FROM = 3;
 
     final String name;
     private final GroupPorts ports;
 
     GroupSettings settings = GroupSettings.DEFAULT;
+
+    /** The last event that the group has passed. */
     Position position = Position.ZERO;
 
-    /** See {@link Change.SetPosition}. */
+    /** The ordinal of the last event at or below the position; -1 if it isn't known. */
     long ordinal = -1;
 
+    /** True until a take has reported that the adopted key was recreated. */
     boolean reset;
+
+    /** The gaps that are already reported, but that end above the position. */
     List<KnownGap> knownGaps = List.of();
     Tally tally = Tally.NONE;
 
@@ -58,8 +65,11 @@ final class Group {
     /** Sorted by the end of {@code ack_wait}. */
     final Set<TrackedEvent> held = new LinkedHashSet<>();
 
+    /** Released events, sorted by the end of their delay. */
     final NavigableSet<TrackedEvent> delayed = new TreeSet<>(
             Comparator.<TrackedEvent>comparingLong(tracked -> tracked.atMs).thenComparing(tracked -> tracked.id));
+
+    /** The events that the next take may get, sorted by id. */
     final NavigableSet<TrackedEvent> due = new TreeSet<>(Comparator.comparing(tracked -> tracked.id));
 
     /** Sorted by due time. */
@@ -137,7 +147,7 @@ final class Group {
                 + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
     }
 
-    /** Builds the change that sets an event's mark, and keeps its key and due time. */
+    /** Builds the change that sets an event's delivery state, and keeps its key and due time. */
     Change.SetState hold(TrackedEvent tracked, DeliveryState state) {
         return hold(tracked, state, tracked.dueMs);
     }
@@ -196,6 +206,7 @@ final class Group {
      * position don't count.
      */
     int roomToPass() {
+        // Waiting and scheduled events get room beyond max_pending, unless the process is short of room.
         int extra = isServerCrowded() ? 0 : settings.waitingMax() + scheduled.size() - scheduledAbove;
         return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
     }
@@ -211,8 +222,9 @@ final class Group {
     }
 
     /**
-     * Number of scheduled events that {@code max_pending} allows to become due. Events that wait for an earlier one
-     * don't count, because they may wait for exactly these.
+     * Number of scheduled events that {@code max_pending} allows to become due. Only held, delayed and due events use
+     * up this room. Events that wait for an earlier one don't, because that one may be a scheduled event, which could
+     * then never become due.
      */
     int roomToWake() {
         if (settings.ordered()) {
@@ -295,6 +307,9 @@ final class Group {
         }
     }
 
+    /**
+     * Applies a new position. If the change doesn't start from the current one, journal records were lost in between.
+     */
     private void setPosition(Change.SetPosition set) {
         Position from = set.from();
         if (from != null && !from.equals(position)) {
@@ -322,6 +337,7 @@ final class Group {
         scheduledAbove += tracked.isScheduled() ? step : 0;
     }
 
+    /** Returns a consumer's state, and creates it if the consumer is new. */
     private ConsumerState holder(String consumer) {
         ConsumerState consumerState = consumers.get(consumer);
         if (consumerState == null) {
@@ -332,8 +348,10 @@ final class Group {
         return consumerState;
     }
 
+    /** Makes the change's events pending or dead, and replaces their earlier state. */
     private void track(Change.SetState hold) {
         DeliveryState state = hold.state();
+        // The journal has the end of a delay as wall time. Timers use monotonic time, so convert it.
         long leftMs = state.state() == State.DELAYED
                 ? Math.min(state.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
@@ -369,6 +387,7 @@ final class Group {
                 : 40 + 2L * tracked.state.failure().length();
     }
 
+    /** Adds a pending event to its consumer's counts, to the set of its state, and to the queue of its key. */
     private void link(TrackedEvent tracked) {
         if (!tracked.isWaiting()) {
             ConsumerState consumerState = holder(tracked.state.consumer());
@@ -387,6 +406,7 @@ final class Group {
         }
     }
 
+    /** Undoes {@link #link}. */
     private void unlink(@Nullable TrackedEvent tracked) {
         if (tracked == null) {
             return;
@@ -471,6 +491,7 @@ final class Group {
     /** Number of events that may be added to the pending and dead ones. */
     int roomToTrack() {
         long left = GroupLimits.PROCESS_TRACKED_MAX - ports.trackedEvents();
+        // Any group may use the process's room outside the reserve. Only a small group may use the reserve too.
         long share = Math.max(
                 left - GroupLimits.PROCESS_TRACKED_RESERVE,
                 Math.min(left, GroupLimits.TRACKED_IN_RESERVE - trackedCount()));

@@ -35,6 +35,8 @@ final class GroupReporter {
     private final Group group;
     private final Ages ages;
     private long nextWatchMs = Long.MIN_VALUE;
+
+    /** True while this group has a warning about waiting events in the health check. */
     private boolean warns;
 
     GroupReporter(JournaledGroups journaled, Group group) {
@@ -49,8 +51,8 @@ final class GroupReporter {
      * @param checked the position up to which there is nothing to deliver
      */
     Future<GroupInfo> info(Position checked, boolean withConsumers) {
-        return ahead(checked, false)
-                .compose(ahead -> info(ahead, withConsumers, false))
+        return ahead(checked, /* quiet= */ false)
+                .compose(ahead -> info(ahead, withConsumers, /* quiet= */ false))
                 .compose(journaled::afterStored);
     }
 
@@ -62,7 +64,7 @@ final class GroupReporter {
      */
     record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
 
-    /** Reads the first event after a position. Never fails. */
+    /** Reads the first event after a position. With {@code quiet}, an idle stream stays idle. Never fails. */
     Future<Ahead> ahead(Position checked, boolean quiet) {
         GroupStream source = journaled.source;
         return (quiet
@@ -83,8 +85,9 @@ final class GroupReporter {
     /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
     void watch(Position checked) {
         if ((warns || BlockageWarnings.isPossible(group)) && journaled.ports.nowMs() >= nextWatchMs) {
+            // Start no other check until this one has ended.
             nextWatchMs = Long.MAX_VALUE;
-            ahead(checked, true).onSuccess(ahead -> {
+            ahead(checked, /* quiet= */ true).onSuccess(ahead -> {
                 nextWatchMs = journaled.ports.nowMs() + WATCH_MS;
                 updateHealth(nextId(ahead));
             });
@@ -100,7 +103,7 @@ final class GroupReporter {
             warn(BlockageWarnings.join(
                     next == null || group.roomToTrack() == 0 || group.settings.paused()
                             ? ""
-                            : BlockageWarnings.of(journaled, group, true, Map.of()),
+                            : BlockageWarnings.of(journaled, group, /* hasMore= */ true, Map.of()),
                     EarlyRemoval.of(journaled, group, next)));
         }
     }
@@ -141,6 +144,7 @@ final class GroupReporter {
         Long behind = null;
         Long behindMs = null;
         if (next != null && lastOrdinal >= 0) {
+            // Count from the next event through the newest, but not the stream's finish, which is never delivered.
             behind = id == null ? 0 : Math.max(1, lastOrdinal - next.ordinal() + (finish == null ? 1 : 0));
         }
         if (next != null && (id == null || id.hasTime())) {
@@ -208,6 +212,7 @@ final class GroupReporter {
                 .orElse(Position.ZERO);
     }
 
+    /** Explains why takes deliver nothing new, or what else needs an operator; empty if nothing is wrong. */
     private String trouble(Ahead ahead, Map<Position, String> keys) {
         Pages.First next = ahead.next;
         Position id = nextId(ahead);

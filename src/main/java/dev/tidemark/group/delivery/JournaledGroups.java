@@ -33,6 +33,7 @@ final class JournaledGroups {
     final Journal journal;
     private final NavigableMap<String, Group> groups = new TreeMap<>();
 
+    /** Counts the heap of pending and dead events. {@link #consumers} counts that of the consumers. */
     private final Lease kept;
     private final Lease consumers;
 
@@ -90,6 +91,7 @@ final class JournaledGroups {
                 group.apply(new Change.SetKnownGaps(List.of()));
             }
             Tally tally = group.tally;
+            // Lost records may have changed the counts. Make them add up again.
             long passed = tally.acknowledged() + tally.filtered() + tally.missed() + group.trackedCount();
             group.apply(new Change.Count(tally.plus(passed - tally.passed(), 0, 0, 0)));
         }

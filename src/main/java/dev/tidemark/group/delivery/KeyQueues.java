@@ -25,7 +25,7 @@ final class KeyQueues {
     private final Set<TrackedEvent> due;
     private int waiting;
 
-    /** Number of queues that are postponed. */
+    /** Number of queues whose first event a consumer has postponed to a later time. */
     private int postponed;
 
     private static final class Queue {
@@ -74,6 +74,7 @@ final class KeyQueues {
         return Objects.requireNonNull(queues.get(tracked.key));
     }
 
+    /** Updates the counts after an event was added ({@code step} 1) or removed (-1). */
     private void count(Queue queue, TrackedEvent tracked, int step) {
         queue.held += tracked.state.state() == State.HELD ? step : 0;
         waiting += tracked.state.state() == State.WAITING ? step : 0;
@@ -84,6 +85,7 @@ final class KeyQueues {
         offerFirst(queue);
     }
 
+    /** Puts the queue's first event into the group's due set if it may be delivered, and takes an outdated one out. */
     private void offerFirst(Queue queue) {
         TrackedEvent first = queue.held > 0 || queue.events.isEmpty()
                 ? null

@@ -17,8 +17,8 @@ import java.util.Set;
 
 /**
  * The {@link Search} of a group with {@code order_key}. It advances the position until a take has enough events whose
- * keys are free. Every passed event begins as waiting, and {@link KeyQueues} makes it due once it is the first of its
- * key. So takes deliver only due events. One event loop.
+ * keys are free, which means that no earlier event of the key is pending. Every passed event begins as waiting, and
+ * {@link KeyQueues} makes it due once it is the first of its key. So takes deliver only due events. One event loop.
  */
 final class KeySearch implements Search {
     private final Group group;
@@ -44,7 +44,7 @@ final class KeySearch implements Search {
         }
         if (readAhead.hasNews()) {
             ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            actions.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), false);
+            actions.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), /* acknowledges= */ false);
             gaps.addAll(passed.gaps);
         }
         return !readAhead.hasNews() && !step.isFull();
@@ -54,7 +54,11 @@ final class KeySearch implements Search {
     private final class Step implements ReadAhead.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> keys = new ArrayList<>();
+
+        /** The keys of the events that this step has passed. Only the first event of each can be delivered. */
         private final Set<Long> seen = new HashSet<>();
+
+        /** This and the next two fields start with the room that the group's limits leave, and count down. */
         private int roomToPass = group.roomToPass();
         private int roomToKeep = group.roomToTrack();
         private int roomForKeys = group.roomForKeys();
@@ -94,6 +98,7 @@ final class KeySearch implements Search {
             return true;
         }
 
+        /** Counts an event against the group's limits. Returns false if the event may not be passed now. */
         private boolean makesRoomFor(Position id) {
             TrackedEvent again = group.hasPendingAbove() ? group.pending.get(id) : null;
             roomToPass--;

@@ -77,6 +77,7 @@ final class KeyTexts {
                 });
     }
 
+    /** Records the text of an event's key, if it has one. */
     private void note(Position id, Chunk chunk, int index) {
         String type = chunk.type(index);
         int start = chunk.payloadStart(index);

@@ -11,8 +11,8 @@ import java.util.List;
  *
  * @param due the due events, sorted by id
  * @param alone true if {@code due} has one event that must be delivered alone
- * @param room most new events, not yet limited to the take's {@code max}. With keys, any value above 0 means that the
- *     position may advance
+ * @param room most new events, not yet limited to the take's {@code max}. With {@code order_key}, any value above 0
+ *     means that the position may advance
  */
 record Offer(List<TrackedEvent> due, boolean alone, int room) {
 
@@ -22,9 +22,12 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
         GroupSettings settings = group.settings;
         ConsumerState consumerState = group.consumers.get(take.consumer());
         int held = consumerState == null ? 0 : consumerState.held;
+        // An ordered group delivers nothing while another consumer holds events, or while a released one is delayed.
         if (settings.ordered() && (group.held.size() > held || !group.delayed.isEmpty())) {
             return NOTHING;
         }
+        // An event that has failed repeatedly is delivered alone. An ordered or prefetching consumer must also hold no
+        // other event at the same time.
         boolean oneByOne = settings.ordered() || take.mode() == Take.Mode.AHEAD;
         if (oneByOne && consumerState != null && consumerState.holdsAlone) {
             return NOTHING;
@@ -64,6 +67,7 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
             return GroupLimits.EVENTS_MAX;
         }
         if (group.keys != null) {
+            // After a move back, the position must be able to reach the pending events above it, even in a full group.
             return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToTrack());
         }
         if (!group.settings.ordered()) {

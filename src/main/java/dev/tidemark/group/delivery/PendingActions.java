@@ -36,13 +36,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingActions {
 
+    /** The default delay after a first release. It doubles with each delivery, up to {@link #DELAY_MS_LAST}. */
     private static final long DELAY_MS_FIRST = 1_000;
     private static final long DELAY_MS_LAST = 300_000;
     private static final String USED_UP = "max_deliveries";
 
     /**
-     * Number of consumers that a group may have even if other groups have used up the process's quota, as long as that
-     * isn't exceeded by half.
+     * Number of consumers that a group may have even if other groups have used up the process's quota, as long as the
+     * quota isn't exceeded by half.
      */
     private static final int CONSUMERS_ASSURED = 16;
 
@@ -58,6 +59,7 @@ final class PendingActions {
         journaled.change(group.name, change);
     }
 
+    /** Sets an event's delivery state, in memory and in the journal. */
     void mark(TrackedEvent tracked, DeliveryState state) {
         change(group.hold(tracked, state));
     }
@@ -65,7 +67,7 @@ final class PendingActions {
     /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
     void force(Position id, DeliveryState state) {
         change(new Change.SetState(state, List.of(id), List.of()));
-        count(1, 0, 0, 0);
+        count(/* passed= */ 1, 0, 0, 0);
     }
 
     /**
@@ -121,6 +123,7 @@ final class PendingActions {
         }
     }
 
+    /** Adds to the group's tally. */
     void count(long passed, long acknowledged, long filtered, long missed) {
         if (passed + acknowledged + filtered + missed > 0) {
             change(new Change.Count(group.tally.plus(passed, acknowledged, filtered, missed)));
@@ -139,6 +142,8 @@ final class PendingActions {
         ClientMemory memory = journaled.ports.memory();
         long quota = memory.quota(MemoryUse.CONSUMERS);
         long needed = GroupLimits.consumerBytes(consumer);
+        // If the new consumer would exceed the process's quota, free the excess in this group, but no more than that
+        // consumer needs.
         long surplus = memory.bytes(MemoryUse.CONSUMERS)
                 + needed
                 - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
@@ -182,7 +187,7 @@ final class PendingActions {
         List<Position> own =
                 pendingOf(consumer).stream().map(tracked -> tracked.id).toList();
         forget(own);
-        count(0, own.size(), 0, 0);
+        count(0, /* acknowledged= */ own.size(), 0, 0);
         change(new Change.Leave(consumer));
         return own.size();
     }
@@ -216,7 +221,7 @@ final class PendingActions {
     List<Position> countMissed(Collection<Position> gone) {
         List<Position> missed = gone.stream().filter(group.pending::containsKey).toList();
         forget(missed);
-        count(0, 0, 0, missed.size());
+        count(0, 0, 0, /* missed= */ missed.size());
         if (!missed.isEmpty()) {
             warnOfLoss();
         }
@@ -281,12 +286,14 @@ final class PendingActions {
         long wallMs = journaled.ports.clock().wallMs();
         while (!group.scheduled.isEmpty()) {
             TrackedEvent first = group.scheduled.first();
+            // A negative due time is an error code, and sorts first.
             if (first.dueMs < 0) {
                 mark(first, first.state.failed(DueTime.fault(first.dueMs)).dead("due_at"));
             } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.state.due());
                 group.outdatesFeed |= first.id.isAfter(group.position);
-                // Count the room again at its end, because an event that isn't the first of its key has used none.
+                // Compute the room again when it seems used up, because an event that isn't the first of its key has
+                // used none.
                 room = room > 1 ? room - 1 : group.roomToWake();
             } else {
                 return;
@@ -294,6 +301,7 @@ final class PendingActions {
         }
     }
 
+    /** Makes delayed events due whose delay is over, and held ones whose {@code ack_wait} is. */
     private void endWaits() {
         long nowMs = journaled.ports.nowMs();
         if (group.nextDueMs() > nowMs) {
@@ -383,6 +391,7 @@ final class PendingActions {
         return released.size();
     }
 
+    /** Applies the request's action to its events. Ids to which the action doesn't apply are reported as ignored. */
     Groups.Settled settle(Settle settle) {
         ConsumerState consumerState = group.consumers.get(settle.consumer());
         if (consumerState != null) {
@@ -409,7 +418,7 @@ final class PendingActions {
                 // Store the ignored ids too. That write fails if this state is outdated, and a newer owner may have
                 // delivered them.
                 forget(ids);
-                count(0, found.size(), 0, 0);
+                count(0, /* acknowledged= */ found.size(), 0, 0);
             }
             case RELEASE -> {
                 return releaseHeld(settle, found, ignored);
@@ -438,6 +447,7 @@ final class PendingActions {
                 Math.min(tracked.dueMs, journaled.ports.clock().wallMs())));
     }
 
+    /** Releases the {@code found} events, and treats the consumer's other held events as {@link Settle#rest} says. */
     private Groups.Settled releaseHeld(Settle settle, Set<TrackedEvent> found, List<Position> ignored) {
         int deadBefore = group.dead.size();
         List<TrackedEvent> rest = settle.rest() == Settle.Rest.STAYS

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Loads the groups that weren't used since the start, so that their pending events count for the limit of the process.
  * The limit then holds across restarts. This loads all journals of all shards, so it happens only once many pending
- * events are known. Each shard has one instance. Any thread.
+ * events are known. That load is called the <i>census</i>. Each shard has one instance. Any thread.
  */
 final class PendingPreload {
     /** The census begins when the known events exceed the limit divided by this number. */

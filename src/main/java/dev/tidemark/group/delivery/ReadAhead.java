@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group's read-ahead buffer: the events and gaps after the group's position, from which takes get new events. One
- * event loop, and one read at a time.
+ * event loop, and one read at a time. A collection's <i>notice</i> is an event that says that one of the copied streams
+ * lacks events.
  */
 final class ReadAhead {
 
@@ -39,7 +40,7 @@ final class ReadAhead {
      *
      * @param count number of events in the gap, or of events that don't match
      * @param through the group's position after this section
-     * @param ordinal the ordinal at that position, as in {@code Change.Place}
+     * @param ordinal the ordinal at that position; -1 if it isn't known
      */
     private record Item(@Nullable Slice events, @Nullable Gap gap, long count, Position through, long ordinal) {
 
@@ -48,7 +49,7 @@ final class ReadAhead {
         }
     }
 
-    /** The events, gaps and counts that one take has removed from the feed. */
+    /** The events, gaps and counts that one take has removed from the buffer. */
     static final class Passed {
         final List<Slice> events = new ArrayList<>();
         final List<Gap> gaps = new ArrayList<>();
@@ -64,13 +65,19 @@ final class ReadAhead {
 
     private final GroupStream source;
     private final Group group;
+
+    /** Applies the group's filter; null if it has none. */
     private final @Nullable Sieve sieve;
+
+    /** The sections that takes may get, oldest first. */
     private final Deque<Item> items = new ArrayDeque<>();
 
     /** The sections after {@link #items} that still wait for the group's delay. {@link #admitDue} moves them over. */
     private final Deque<Item> notYetDue = new ArrayDeque<>(1);
 
     private final long delayMs;
+
+    /** Number of deliverable events in {@link #items}. {@link #bytes} is the size of their JSON. */
     private int events;
     private long bytes;
 
@@ -85,7 +92,10 @@ final class ReadAhead {
     /** The gaps that reach above {@link #through}, and that are already reported or among the items. */
     private final Set<KnownGap> known;
 
+    /** The scan that the next read continues; null if that read begins a new one. */
     private Reads.@Nullable Scan scan;
+
+    /** The {@code ask} with which the current scan began; see {@link #read}. */
     private long scanEndCheck;
 
     /** The highest {@code ask} for which a scan has reached the stream's end; see {@link #read}. */
@@ -105,7 +115,7 @@ final class ReadAhead {
         }
     }
 
-    /** Heap of the pages that the feed keeps. */
+    /** Heap of the pages that the buffer keeps. */
     long keptBytes() {
         return (scan == null ? 0 : scan.keptBytes()) + heapBytes(items) + heapBytes(notYetDue);
     }
@@ -131,8 +141,8 @@ final class ReadAhead {
     }
 
     /**
-     * True if the feed has events or gaps to deliver. Adjacent sections without a match are joined, so one of any two
-     * items has some.
+     * True if the buffer has events or gaps to deliver. Adjacent filtered sections are joined into one item, so two
+     * items can't both be filtered ones.
      */
     boolean hasNews() {
         return items.size() > 1 || (!items.isEmpty() && !items.element().isSkipped());
@@ -162,7 +172,7 @@ final class ReadAhead {
                 .orElse(null);
     }
 
-    /** True if the feed has surviving events inside the gap from {@link #gapAhead}. */
+    /** True if the buffer has surviving events inside the gap from {@link #gapAhead}. */
     boolean hasEventsWithin(Gap gap) {
         return Stream.concat(items.stream(), notYetDue.stream())
                 .anyMatch(item -> item.events != null && !item.events.first().isAfter(gap.to()));
@@ -235,13 +245,15 @@ final class ReadAhead {
     }
 
     /**
-     * Adds the open gaps that begin before an event. A gap moves the position at most to just before that event,
+     * Adds the unplaced gaps that begin before an event. A gap moves the position at most to just before that event,
      * because in a spread stream other members have events inside the gap.
      */
     private void addGapsBelow(Slice next) {
         Position below = source.id().generation().lastBelow(next.first());
         while (!unplacedGaps.isEmpty() && unplacedGaps.element().from().isBefore(next.first())) {
             Gap gap = unplacedGaps.remove();
+            // If the gap's size is unknown, the ordinals on both sides show it, provided that they rise with the ids
+            // and that no other gap lies between them.
             boolean countable = gap.events() == 0
                     && ordinal >= 0
                     && source.lastOrdinal() >= 0
@@ -252,7 +264,7 @@ final class ReadAhead {
     }
 
     /**
-     * Adds a gap as an item. The position stays below the gaps that are still open, because a later read wouldn't
+     * Adds a gap as an item. The position stays below the gaps that are still unplaced, because a later read wouldn't
      * report their passed parts.
      */
     private void addGap(Gap gap, long count, Position end) {
@@ -274,6 +286,7 @@ final class ReadAhead {
         }
     }
 
+    /** Adds events, and turns those that the filter rejects, and blanks, into skipped sections. */
     private void addData(Slice all) {
         int from = all.from();
         for (Slice kept :
@@ -289,6 +302,7 @@ final class ReadAhead {
     private void addUnscheduled(Slice all) {
         Chunk chunk = all.chunk();
         int from = all.from();
+        // Only events up to the highest pending id can be scheduled already.
         boolean repeats =
                 !group.scheduled.isEmpty() && !all.isEmpty() && !all.first().isAfter(group.pending.lastKey());
         for (int i = from; repeats && i < all.to(); i++) {
@@ -349,6 +363,7 @@ final class ReadAhead {
         }
     }
 
+    /** Adds events that aren't delivered. {@code filtered} of them count as filtered in the group's tally. */
     private void skip(Slice skipped, int filtered) {
         if (!skipped.isEmpty()) {
             reach(skipped);
@@ -436,17 +451,21 @@ final class ReadAhead {
             }
             Slice run = item.events;
             for (int i = 0; run != null && i < run.count(); i++, admitted++) {
+                // First count the events that the gate admits, and then remove that many.
                 if (!gate.admits(run.chunk(), run.from() + i)) {
                     return take(admitted, Long.MAX_VALUE, stopsAtGap);
                 }
             }
         }
+        // The gate refused nothing. Allow one more event than there is, so that gaps after the last one are removed
+        // too.
         return take(admitted + 1, Long.MAX_VALUE, stopsAtGap);
     }
 
     /** Removes up to {@code eventsMax} events, the gaps before them, and all that doesn't match around them. */
     Passed take(int eventsMax, long bytesMax, boolean stopsAtGap) {
         Passed passed = new Passed();
+        // The take is full once the buffer's counts have fallen to these values.
         int eventsEnd = events - eventsMax;
         long bytesEnd = bytes - bytesMax;
         Position end = endOfTurn();

@@ -48,6 +48,8 @@ import org.jspecify.annotations.Nullable;
 public final class ShardGroups implements Groups {
 
     private final GroupStore store;
+
+    /** The services of each event loop. A hash of a stream's name selects the loop that owns its groups. */
     private final List<GroupPorts> lanes;
     private final CallerContext callers;
     private final Warnings warnings;
@@ -57,16 +59,17 @@ public final class ShardGroups implements Groups {
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
 
     /**
-     * The running checks of streams' expiry, which calls wait for. Each entry is used only on the event loop of its
-     * stream.
+     * The running checks of whether a stream's lifetime has ended. Calls for that stream wait for the result. Each
+     * entry is used only on the event loop of its stream.
      */
     private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
 
+    /** The last status of the groups that were dropped from memory, for metrics. */
     public final UnloadedGroups unloaded;
 
     private volatile boolean stopped;
 
-    /** @param counts shared by all shards of the process; see {@link PendingPreload} */
+    /** @param counts the unfinished {@link PendingPreload}s of all shards of the process; this shard adds its own */
     public ShardGroups(
             GroupStore store,
             List<EventLoop> loops,
@@ -81,6 +84,7 @@ public final class ShardGroups implements Groups {
         lanes = loops.stream()
                 .map(loop -> new GroupPorts(loop, clock, memory, warnings))
                 .toList();
+        // The preload lists a stream's groups only to load them, and needs no result.
         preload = new PendingPreload(
                 counts,
                 store::withJournals,
@@ -122,7 +126,8 @@ public final class ShardGroups implements Groups {
         }
         StreamGroups groups = known.result();
         long calls = groups.calls();
-        groups.list(true).onSuccess(metrics -> {
+        groups.list(/* quiet= */ true).onSuccess(metrics -> {
+            // Unload only if no call came while the status was read.
             if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
                 groups.close(whyEnded(stream));
                 unloaded.add(stream, metrics);
@@ -147,6 +152,7 @@ public final class ShardGroups implements Groups {
         return lanes.get(Math.floorMod(stream.value().hashCode() >>> 4, lanes.size()));
     }
 
+    /** Drops a stream's loaded groups if the shard has stopped, or if the stream or its journal was deleted. */
     private void dropIfOutdated(StreamName stream) {
         Future<StreamGroups> known = loaded.get(stream);
         if (known != null && known.succeeded() && (stopped || !known.result().isCurrent())) {
@@ -187,6 +193,9 @@ public final class ShardGroups implements Groups {
         });
     }
 
+    /**
+     * Replaces "not found" if the shard may have another owner, which may have created the group or stream meanwhile.
+     */
     private Throwable notFoundIfOwner(Throwable failure) {
         return Problem.isNotFound(failure) ? Objects.requireNonNullElse(store.doubtOfOwner(), failure) : failure;
     }
@@ -233,6 +242,7 @@ public final class ShardGroups implements Groups {
         return loaded.containsKey(stream) || store.journal(stream) != null;
     }
 
+    /** Returns a stream's groups, and loads them from the journal at the first call. A missing journal is created. */
     private Future<StreamGroups> load(GroupStream source) {
         StreamName stream = source.id().name();
         Future<StreamGroups> known = loaded.get(stream);
@@ -285,7 +295,7 @@ public final class ShardGroups implements Groups {
 
     /** Like {@link #list}, for metrics. Doesn't wake the stream, and doesn't wait for memory. */
     public Future<List<GroupInfo>> measure(StreamName stream) {
-        return listWithoutUse(stream, groups -> groups.list(true));
+        return listWithoutUse(stream, groups -> groups.list(/* quiet= */ true));
     }
 
     /** Lists a stream's groups without counting as a use of the stream. */
@@ -306,6 +316,8 @@ public final class ShardGroups implements Groups {
     private <T> Future<T> callWithLease(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
         Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
+            // The process's cap on pending events must also count groups that aren't loaded yet. After a wait for them,
+            // look the groups up again.
             Future<?> count = preload.before(events + groups.waitingMax(group));
             return count == null
                     ? call.apply(groups, handed)

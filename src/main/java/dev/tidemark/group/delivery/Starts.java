@@ -114,11 +114,13 @@ final class Starts {
             List<Gap> passed = passing.apply(next);
             Position start = passed.stream().map(Gap::to).reduce(position, Position::max);
             Position id = next.id();
+            // Events may survive inside a skipped gap. Don't start after the first of them.
             if (id != null) {
                 start = Position.max(
                         position, Position.min(start, source.id().generation().lastBelow(id)));
             }
             long ordinal = id == null ? lastOrdinal : next.ordinal() - 1;
+            // The ordinal is known only if no gap remains between the start and the next event.
             boolean whole = passed.containsAll(next.gaps());
             return new Found(
                     new Change.SetPosition(null, start, whole ? ordinal : -1, false), KnownGap.above(start, passed));

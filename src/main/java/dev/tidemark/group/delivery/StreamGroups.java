@@ -62,6 +62,8 @@ final class StreamGroups {
 
     private final JournaledGroups journaled;
     private final JournalLog log;
+
+    /** The helpers of each group that has had a call since the load, by the group's name. */
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
     /** Number of calls that have begun. {@link #underWay} counts those that haven't ended. */
@@ -70,8 +72,8 @@ final class StreamGroups {
     private final AtomicInteger underWay = new AtomicInteger();
 
     /**
-     * The marking of the journal with the format that the first postponement needs; null before that. Later verbs wait
-     * for it, so that they keep their order.
+     * The marking of the journal with the format that the first postponement needs; null before that. Later calls of
+     * {@link #settle} wait for it, so that they keep their order.
      */
     private @Nullable Future<Void> marking;
 
@@ -137,6 +139,7 @@ final class StreamGroups {
         used.clear();
     }
 
+    /** Returns a group's helpers, after applying the time-outs that have passed. */
     private Parts parts(Group group) {
         Parts parts = used.computeIfAbsent(group.name, first -> {
             PendingActions actions = new PendingActions(journaled, group);
@@ -162,17 +165,18 @@ final class StreamGroups {
     // ---- groups
 
     Future<List<GroupInfo>> list() {
-        return listing(journaled.groups().size(), () -> list(false));
+        return listing(journaled.groups().size(), () -> list(/* quiet= */ false));
     }
 
     /** Lists the groups, and leaves an idle stream idle. */
     Future<List<GroupInfo>> glance() {
-        return listing(journaled.groups().size(), () -> list(true));
+        return listing(journaled.groups().size(), () -> list(/* quiet= */ true));
     }
 
     /** @param quiet true for metrics, which must not wake the stream */
     Future<List<GroupInfo>> list(boolean quiet) {
         Map<Position, Future<GroupReporter.Ahead>> reads = new HashMap<>();
+        // Groups at the same position share a read. Each read waits for the one that was queued LIST_READS before it.
         List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
         List<Future<GroupInfo>> all = new ArrayList<>();
         for (Group group : List.copyOf(journaled.groups())) {
@@ -183,7 +187,7 @@ final class StreamGroups {
                 turns.add(read);
                 return read;
             });
-            all.add(ahead.compose(found -> parts.reporter.info(found, false, quiet)));
+            all.add(ahead.compose(found -> parts.reporter.info(found, /* withConsumers= */ false, quiet)));
         }
         return Future.all(all).compose(seen -> journaled.afterStored(seen.list()));
     }
@@ -198,7 +202,7 @@ final class StreamGroups {
         return with(
                 id,
                 parts -> listing(
-                        parts.group.consumers.size(), () -> parts.reporter.info(parts.takes.skippedThrough(), true)));
+                        parts.group.consumers.size(), () -> parts.reporter.info(parts.takes.skippedThrough(), /* withConsumers= */ true)));
     }
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
@@ -255,6 +259,7 @@ final class StreamGroups {
         checkFixed(parts.group, "due_at", before.dueAt(), settings.dueAt());
         settings.checkWhole();
         int format = settings.storedFormat();
+        // Mark the journal first. Then start again, because the settings may have changed meanwhile.
         if (format > marked) {
             return log.markFormat(format)
                     .compose(done -> with(journaled.id(parts.group), now -> change(now, changes, existing, format)));
@@ -284,6 +289,7 @@ final class StreamGroups {
             journaled.change(id.name(), new Change.Drop());
             used.remove(id.name());
             parts.takes.close(id.absent());
+            // An empty text ends the group's warning.
             parts.reporter.warn("");
             journaled.ports.warnings().clear(id);
             return archived(Future.succeededFuture());

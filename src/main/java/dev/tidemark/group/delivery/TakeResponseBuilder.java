@@ -49,7 +49,7 @@ final class TakeResponseBuilder {
             bytesLeft -= event.jsonBytes();
             if (take.mode() == Take.Mode.NO_ACK) {
                 actions.change(new Change.Forget(List.of(tracked.id)));
-                actions.count(0, 1, 0, 0);
+                actions.count(0, /* acknowledged= */ 1, 0, 0);
             } else {
                 actions.mark(tracked, tracked.state.heldBy(take.consumer(), count, wallMs, take.ticket()));
                 actions.touchConsumer(take.consumer()).holdsAlone = offer.alone();
@@ -97,6 +97,9 @@ final class TakeResponseBuilder {
         gaps.addAll(0, gone);
     }
 
+    /**
+     * Builds the response. {@code more} becomes {@link Taken#more}, unless there are events or the group has finished.
+     */
     Taken build(GroupStream source, boolean more) {
         boolean finished = group.hasFinished(source);
         return new Taken(

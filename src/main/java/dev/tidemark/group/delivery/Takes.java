@@ -29,6 +29,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the takes of one group in the order of their arrival. Events are read first, one read at a time. Then a take
  * is decided and recorded in one step, from the state of that moment. One event loop.
+ *
+ * <p>A take gets events from two places. <i>Due</i> events are pending already, such as those whose consumer timed out;
+ * they are <i>fetched</i> by id. <i>New</i> events lie after the group's position, and come page by page through the
+ * {@link ReadAhead}. In a group with {@code order_key} or {@code due_at}, a {@link Search} first makes new events
+ * pending, so takes get only due ones. A take has <i>news</i> if there is an event or a gap to respond with.
+ *
+ * <p>{@link #serve(Waiting)} makes the decision. Whenever it lacks data, it starts a read, and runs again from the top
+ * after that read.
  */
 final class Takes {
 
@@ -38,7 +46,7 @@ final class Takes {
     /** Time without takes after which the group drops its read-ahead, and stops following the stream. */
     private static final long IDLE_MS = 5_000;
 
-    /** Most pages that a take searches for further matches, free keys or due jobs, once it has something to deliver. */
+    /** Most pages that a take searches for more deliverable events, once it has something to deliver. */
     private static final int SEARCH_PAGES = 16;
 
     /** Interval at which the position is stored while a filter finds no matches. */
@@ -47,8 +55,11 @@ final class Takes {
     /** Estimated heap of a waiting take. */
     private static final int WAITING_BYTES = 1 << 10;
 
+    /** A take that has no response yet. */
     private static final class Waiting {
         final Take take;
+
+        /** Counts the memory of the response's events until the caller has them. */
         final Lease handed;
         final Promise<Taken> response = Promise.promise();
 
@@ -56,8 +67,14 @@ final class Takes {
         final long endCheck;
 
         final long reads;
+
+        /** True once the take's timer has fired, so that it must respond with what there is. */
         boolean overdue;
+
+        /** True once a fetch of due events was tried for this take. */
         boolean hasFetched;
+
+        /** True once this take has run its one obligatory step of {@link ErasedJobs}. */
         boolean hasSoughtErased;
         Runnable cancelTimer = () -> {};
 
@@ -68,18 +85,20 @@ final class Takes {
             this.reads = reads;
         }
 
+        /** True if the take asked to wait for events, and its time isn't over. */
         boolean waits() {
             return take.waitMs() > 0 && !overdue;
         }
     }
 
+    /** The result of one attempt to serve a take. */
     private enum Outcome {
+        /** The take has its response or its failure, and leaves the queue. */
         ANSWERED,
-        /** There is nothing for this take. */
+        /** There is nothing for this take yet, so it stays in the queue. */
         WAITS,
         /** A read has completed at once, so the take can be served again. */
-        AGAIN,
-        READING
+        AGAIN, /** A read is running. No take is served until it ends. */ READING
     }
 
     private final JournaledGroups journaled;
@@ -92,13 +111,25 @@ final class Takes {
     /** The waiting takes by ticket, oldest first. */
     private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
 
-    /** A counter that rises whenever the stream's end must be checked again, as after a new take or an append. */
+    /**
+     * A counter that rises whenever the stream may have grown, as after a new take or an append. The read-ahead records
+     * the value for which it last read to the stream's end. A lower value there means that it must read again.
+     */
     private long endCheck;
 
+    /** Number of reads that were started. */
     private long reads;
+
+    /** True while a read is running. */
     private boolean reading;
+
+    /** True until a read has completed synchronously in the current call of {@link #serve()}; see {@link #read}. */
     private boolean mayGoOn;
+
+    /** The buffer of new events; null if it was dropped. The next take then builds one at the group's position. */
     private @Nullable ReadAhead feed;
+
+    /** The due events that the last fetch has read, by id. */
     private Map<Position, Slice> fetched = Map.of();
     private final WaitingEventCache eventCache;
 
@@ -122,10 +153,19 @@ final class Takes {
     /** The stream's count of erasures when the buffered pages were read. A new erasure drops these pages. */
     private long erasures;
 
+    /**
+     * Time of the last write by {@link #storeFilterPosition}. This and the next two times are monotonic milliseconds.
+     */
     private long positionStoredMs;
+
+    /** Time at which takes were last served. */
     private long usedMs;
+
+    /** Time for which the group's timer is set; {@link Long#MAX_VALUE} if it isn't set. */
     private long alarmMs = Long.MAX_VALUE;
     private Runnable cancelAlarm = () -> {};
+
+    /** Ends the notifications of new events; null while the stream isn't followed. */
     private @Nullable Runnable unfollow;
 
     /** Set by any thread when the stream advances, so that one task is posted for many calls. */
@@ -157,6 +197,7 @@ final class Takes {
             actions.refuseWithKeys("NOACK");
         }
         actions.admit(take.consumer());
+        // A known ticket marks a repeated take, whose first response the client never got. Undo that first take.
         if (actions.touchConsumer(take.consumer()).hasTicket(take.ticket())
                 || waiting.containsKey(take.ticket())
                 || reportedGaps.has(take.ticket())) {
@@ -172,6 +213,8 @@ final class Takes {
         Waiting next = new Waiting(take.withoutAck(), handed, ++endCheck, reads);
         waiting.put(take.ticket(), next);
         serve();
+        // The take is still in the queue, so it needs memory and a timer. A take without a wait gets a timer too, which
+        // bounds a long search.
         if (waiting.get(take.ticket()) == next) {
             Lease place = memory.lease(MemoryUse.WAITING_TAKES);
             if (!place.tryHold(WAITING_BYTES)) {
@@ -192,7 +235,7 @@ final class Takes {
     void withdraw(String consumer, long ticket) {
         Waiting left = waiting.remove(ticket);
         if (left != null) {
-            respond(left, handout(left), false);
+            respond(left, handout(left), /* more= */ false);
         }
         actions.withdraw(consumer, ticket);
         unreportedGaps.addAll(0, reportedGaps.withdraw(ticket));
@@ -234,6 +277,7 @@ final class Takes {
         readAhead.release();
     }
 
+    /** Sets the memory lease to the heap of all buffered events. */
     private void countPages() {
         readAhead.hold((feed == null ? 0 : feed.keptBytes())
                 + eventCache.detach()
@@ -255,6 +299,7 @@ final class Takes {
         }
     }
 
+    /** Drops the buffered events, and stops following the stream. */
     private void releaseStream() {
         dropPages();
         if (unfollow != null) {
@@ -263,6 +308,10 @@ final class Takes {
         }
     }
 
+    /**
+     * Called on any thread when the stream may have new events. Without takes, {@link #woken} stays set until the next
+     * one.
+     */
     private void advanced() {
         if (!woken.get() && woken.compareAndSet(false, true)) {
             loop.post(() -> {
@@ -282,6 +331,7 @@ final class Takes {
         if (reading || waiting.isEmpty() || !journaled.has(group)) {
             return;
         }
+        // Buffered pages may have payloads that were erased since they were read.
         if (erasures != journaled.source.erasures()) {
             erasures = journaled.source.erasures();
             dropPages();
@@ -304,17 +354,24 @@ final class Takes {
         reporter.watch(skippedThrough());
     }
 
+    /**
+     * Makes one attempt to serve a take: responds, fails it, starts a read that it needs, or leaves it in the queue.
+     */
     private Outcome serve(Waiting next) {
         if (group.settings.paused()) {
             return nothing(next, null);
         }
         Take take = next.take;
+        // With on_gap: stop, a pending event that the stream has lost fails every take.
         Gap loss = group.stoppingLoss();
         if (loss != null) {
             fail(next, actions.stoppedByPending(loss));
             return Outcome.ANSWERED;
         }
+        // If the last read has failed and no retry is due, start no read. Serve from memory, or report that failure.
         Throwable unreachable = failedEndCheck == endCheck ? failure : null;
+        // An erased scheduled event must not hold up others. Each take checks one batch, so that even a busy group gets
+        // through them.
         if (unreachable == null && !next.hasSoughtErased && erased.hasWork()) {
             next.hasSoughtErased = true;
             return read(take, erased::step);
@@ -323,49 +380,63 @@ final class Takes {
             group.outdatesFeed = false;
             feed = null;
         }
+        // Find out what the take could get now. A search passes buffered events, and reports if it wants another page.
         ReadAhead ahead = feed == null ? new ReadAhead(journaled.source, group) : feed;
         feed = ahead;
         ahead.admitDue(journaled.ports.clock().wallMs());
         boolean seeks = search != null && search.advance(ahead, take, unreportedGaps);
         Offer offer = Offer.of(group, take);
+        // Due events go first. The group has only their ids, so their payloads may have to be read.
         if (take.max() > 0 && needsFetch(next, offer, unreachable)) {
             next.hasFetched = true;
             return unreachable == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, unreachable);
         }
+        // New events fill the rest of the take. A take with max 0 only asks if there is something, so it looks for one.
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
+        // With a search, buffered events are no news until they are due. A gap is news for a take with max 0, whose
+        // search passes no gaps.
         boolean feedHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
         boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && feedHasNews);
+        // Read another page of new events, if the take can use it.
         if (room > 0 && (search == null || seeks) && unreachable == null && needsPage(next, ahead, room, hasNews)) {
             storeFilterPosition(next, ahead, STORE_POSITION_MS);
             long asked = endCheck;
             return read(take, page -> ahead.read(asked));
         }
+        // With on_gap: stop, a gap fails the take, but only after everything before the gap was delivered.
         Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && unreportedGaps.isEmpty()
                 ? ahead.gapAhead()
                 : null;
         if (stop != null) {
             return stop(next, stop, ahead.hasEventsWithin(stop));
         }
+        // There is nothing to deliver. Check further scheduled events for erasures if the take waits anyway, or if only
+        // that can make room in a full group.
         if (!hasNews
                 && unreachable == null
                 && (next.waits() || (erased.isFull() && !next.overdue))
                 && erased.hasWork()) {
             return read(take, erased::step);
         }
+        // Wait, or respond without events. Store the position at once if the take ends now, or if the stream has a
+        // finish, which the group may just have reached. A failed read matters only if there was room for new events.
         if (!hasNews) {
             storeFilterPosition(next, ahead, next.waits() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
             return nothing(next, room > 0 ? unreachable : null);
         }
+        // Deliver. New events follow only if all due ones fit, so that they overtake none.
         TakeResponseBuilder builder = handout(next);
         if (take.max() > 0) {
             if (builder.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : eventCache.remove(id))) {
+                // A search has passed its events already. With a room of 0, the position only moves past filtered
+                // events.
                 builder.deliverNew(ahead, search == null ? room : 0);
             }
             builder.prependGaps(unreportedGaps);
             unreportedGaps.clear();
             fetched = Map.of();
         }
-        respond(next, builder, true);
+        respond(next, builder, /* more= */ true);
         return Outcome.ANSWERED;
     }
 
@@ -386,18 +457,23 @@ final class Takes {
 
     /**
      * True if the take needs another page. A take gets everything that the stream had when the take arrived, up to its
-     * limits. It ends sooner only in a long search for matches or free keys, or while memory is short.
+     * limits. It ends sooner only in a long search for deliverable events, or while memory is short.
      */
     private boolean needsPage(Waiting next, ReadAhead ahead, int room, boolean hasNews) {
+        // Enough is buffered, or memory is short and the take has something to respond with.
         if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
                 || (hasNews && !memory.hasSpare())) {
             return false;
         }
         long pages = reads - next.reads;
         boolean filters = group.settings.filter() != null;
+        // Cut a long search short: after SEARCH_PAGES if the take has something, and else, with a filter, once its time
+        // is over and it has read at least one page.
         if (hasNews ? (filters || search != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
             return false;
         }
+        // Read to the end that the stream had at the take's arrival. A take that waits with nothing must also see the
+        // appends since then.
         return ahead.endCheckDone < (hasNews || !next.waits() ? next.endCheck : endCheck);
     }
 
@@ -405,10 +481,16 @@ final class Takes {
     private void storeFilterPosition(Waiting next, ReadAhead ahead, long pauseMs) {
         if (ahead.skippable() != null && usedMs - positionStoredMs >= pauseMs) {
             positionStoredMs = usedMs;
+            // With a room of 0, this delivers nothing. It only moves the group's position past the filtered events.
             handout(next).deliverNew(ahead, 0);
         }
     }
 
+    /**
+     * Handles a take for which there is nothing: it keeps waiting, fails, or gets an empty response.
+     *
+     * @param unreachable the failure of a read that the take needed; null if there was none
+     */
     private Outcome nothing(Waiting next, @Nullable Throwable unreachable) {
         String full = BlockageWarnings.fullness(journaled, group);
         if (!full.isEmpty()) {
@@ -416,6 +498,8 @@ final class Takes {
         }
         boolean passing =
                 unreachable instanceof Problem problem && problem.kind().retryable();
+        // Keep waiting, unless the failure is permanent, or the group is done with a finished stream and the client can
+        // be told so.
         if (next.waits()
                 && (unreachable == null || passing)
                 && (next.take.waitsOn() || !group.hasFinished(journaled.source))) {
@@ -429,6 +513,10 @@ final class Takes {
         return Outcome.ANSWERED;
     }
 
+    /**
+     * True if the take ends before its reads have reached the stream's end, so that the next take may find a match at
+     * once.
+     */
     private boolean isSearching(Waiting next) {
         return feed != null
                 && !feed.hasNotYetDue()
@@ -436,8 +524,15 @@ final class Takes {
                 && Offer.of(group, next.take).room() > 0;
     }
 
+    /**
+     * Fails a take at a gap, in a group with {@code on_gap: stop}.
+     *
+     * @param hasEvents true if some events inside the gap have survived
+     */
     private Outcome stop(Waiting next, Gap gap, boolean hasEvents) {
         Generation generation = journaled.source.id().generation();
+        // In a collection, the gap may stand for a notice: an event that says that one of the copied streams lacks
+        // events.
         String notice = feed == null ? null : feed.noticeAhead();
         if (notice != null) {
             fail(
@@ -480,6 +575,12 @@ final class Takes {
 
     // ---- reading
 
+    /**
+     * Reads the offer's due events that aren't cached. Erased ones are acknowledged. Lost ones become gaps, or stop the
+     * group.
+     *
+     * @param room the memory lease for the read
+     */
     private Future<Void> fetch(Offer offer, Take take, Lease room) {
         List<Position> ids = offer.due().stream()
                 .map(tracked -> tracked.id)
@@ -562,6 +663,10 @@ final class Takes {
         }
     }
 
+    /**
+     * The time at which queued takes are served again without another cause: to retry a read, or to store a filter's
+     * position.
+     */
     private long nextCheckMs(long nowMs) {
         if (failure != null) {
             return nowMs + RETRY_MS;
@@ -580,6 +685,7 @@ final class Takes {
             releaseStream();
             return;
         }
+        // Raising the counter makes the last failure outdated, so the read is tried again.
         endCheck += failure == null ? 0 : 1;
         serve();
         setAlarm();

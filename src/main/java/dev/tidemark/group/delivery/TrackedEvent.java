@@ -12,7 +12,10 @@ final class TrackedEvent {
     /** The hash of the event's key, in a group with {@code order_key}. */
     final long key;
 
-    /** The {@link DueTime}, or the end of the last postponement; 0 if the event was never scheduled. */
+    /**
+     * The due time or the end of the last postponement, Unix milliseconds; 0 if the event was never scheduled. A
+     * negative value is an error code of {@link DueTime}.
+     */
     final long dueMs;
 
     DeliveryState state;

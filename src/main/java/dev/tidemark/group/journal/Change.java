@@ -15,6 +15,7 @@ public sealed interface Change {
     /** Creates the group, or replaces its settings. */
     record Define(GroupSettings settings) implements Change {}
 
+    /** Deletes the group. */
     record Drop() implements Change {}
 
     /**
@@ -30,13 +31,14 @@ public sealed interface Change {
     /** Replaces the list of gaps that the group's position lies inside. */
     record SetKnownGaps(List<KnownGap> gaps) implements Change {}
 
+    /** Replaces the group's tally. */
     record Count(Tally tally) implements Change {}
 
     /**
      * Makes events pending or dead, whatever they were before.
      *
-     * @param keys one for each id in a group with {@code order_key}; otherwise none. Every hold repeats them, because
-     *     earlier records may be lost
+     * @param keys one for each id in a group with {@code order_key}; otherwise none. Every such change repeats them,
+     *     because earlier records may be lost
      * @param times the due time of each id, Unix milliseconds; none if the events were never scheduled. Repeated like
      *     the keys
      */
@@ -55,8 +57,10 @@ public sealed interface Change {
         }
     }
 
+    /** Removes pending or dead events, as after an acknowledgement. */
     record Forget(List<Position> ids) implements Change {}
 
+    /** Adds a consumer. */
     record Join(String consumer) implements Change {}
 
     /** Removes a consumer that has no pending events. */

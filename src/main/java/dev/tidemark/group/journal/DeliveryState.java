@@ -4,7 +4,7 @@ import dev.tidemark.group.Release;
 import dev.tidemark.group.State;
 
 /**
- * The stored state of a pending or dead event. The events of one take share a mark.
+ * The stored state of a pending or dead event. The events of one take share one instance.
  *
  * @param consumer the consumer that received the event last
  * @param givenMs time of that delivery, Unix milliseconds
@@ -44,14 +44,14 @@ public record DeliveryState(
         return new DeliveryState(Release.NOBODY, state, deliveries, givenMs, dueMs, ticket, reason, failure);
     }
 
-    /** Returns the mark of a due event, as if the last delivery hadn't happened. */
+    /** Returns the state of a due event, as if the last delivery hadn't happened. */
     public DeliveryState untried() {
         return dueWith(Math.max(0, deliveries - 1));
     }
 
     /**
-     * Returns the mark of a scheduled event, as if the last delivery hadn't happened. It has no delivery time, so that
-     * a snapshot can store many such events with one mark.
+     * Returns the state of a scheduled event, as if the last delivery hadn't happened. It has no delivery time, so that
+     * a snapshot can store many such events in one change.
      */
     public DeliveryState postponed() {
         return new DeliveryState(Release.NOBODY, State.SCHEDULED, Math.max(0, deliveries - 1), 0, 0, 0, "", failure);

@@ -58,6 +58,7 @@ public final class Journal {
     private final Consumer<RecordPacker> state;
     private final Consumer<Problem> failed;
 
+    /** The changes that wait for the next round. */
     private final RecordPacker fresh = new RecordPacker();
 
     /** The records of the current round that aren't sent yet. */
@@ -69,9 +70,14 @@ public final class Journal {
     private boolean snapshotWanted;
     private @Nullable Problem failure;
 
+    /** The id of the journal's last record, which the next append expects. */
     private Position end;
     private @Nullable Snapshot newest;
+
+    /** Size of the records after the newest snapshot. */
     private long bytesSince;
+
+    /** The id of the first part of the snapshot that is being written. {@link #partsBytes} is its size so far. */
     private Position partsFrom = Position.ZERO;
     private long partsBytes;
 
@@ -227,6 +233,7 @@ public final class Journal {
         }
     }
 
+    /** Counts a record that was just stored. The last part of a snapshot makes that snapshot the newest. */
     private void note(JournalRecord.@Nullable Part part, int bytes) {
         if (part == null) {
             bytesSince += bytes;
@@ -245,6 +252,7 @@ public final class Journal {
     private void prune() {
         Snapshot kept = awaited;
         if (kept != null && !kept.last.isAfter(log.durableThrough())) {
+            // The first previous() is the start of the previous snapshot, and the second the position just before it.
             log.prune(kept.part.previous().previous());
             awaited = kept.equals(newest) ? null : newest;
         }

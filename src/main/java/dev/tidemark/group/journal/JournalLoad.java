@@ -44,8 +44,12 @@ public final class JournalLoad {
     private final Position end;
     private final EventLoop loop;
     private final Promise<Found> found = Promise.promise();
+
+    /** The records read so far that belong to no snapshot, oldest first. */
     private final Deque<JournalRecord> later = new ArrayDeque<>();
     private long laterBytes;
+
+    /** True if records may be lost. {@link #damaged} is true if the cause is something other than a loss in Redis. */
     private boolean lacking;
     private boolean damaged;
 

@@ -4,12 +4,14 @@ import dev.tidemark.group.GroupLimits;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Collects changes into records of a bounded size. Consecutive holds with the same mark are joined. */
+/** Collects changes into records of a bounded size. Consecutive changes that set the same delivery state are joined. */
 public final class RecordPacker {
 
     private static final int CHANGES_MAX = 400;
 
     private final List<JournalRecord> records = new ArrayList<>();
+
+    /** Number of event ids in the last record. */
     private int ids;
 
     public void add(String group, Change change) {
@@ -37,6 +39,11 @@ public final class RecordPacker {
         }
     }
 
+    /**
+     * Returns the changes of the record that gets the next change, and begins a new record if the last one is full.
+     *
+     * @param stays true if the change should stay in the last record, which may then grow to twice the usual limit
+     */
     private List<Change> open(String group, int moreIds, boolean stays) {
         JournalRecord last = records.isEmpty() ? null : records.get(records.size() - 1);
         boolean fits = last != null

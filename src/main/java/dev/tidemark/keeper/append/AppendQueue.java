@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The appends of one stripe that have no response yet, in order and bounded. An append waits for the stripe, waits for
  * earlier requests of its producer, or is <i>in flight</i>: sent to Redis. An append is <i>bounced</i> if Redis had no
- * memory for it and it waits for a retry. Refuses appends for which there is no room. Owned by the {@link
- * StripeKeeper}; on the keeper's event loop.
+ * memory for it and it waits for a retry. Refuses appends for which there is no <i>room</i>: free bytes in the server's
+ * memory, in Redis or on its disk. Owned by the {@link StripeKeeper}; on the keeper's event loop.
  */
 public final class AppendQueue {
     private static final Logger LOG = LoggerFactory.getLogger(AppendQueue.class);
@@ -42,17 +42,22 @@ public final class AppendQueue {
     private final StripeContext context;
     private final KeeperLoop loop;
     private final ProducerTable producers;
+
+    /** The bytes that this stripe has added to Redis since the last check of Redis's memory. */
     private final MemoryBudget.Share redisShare = new MemoryBudget.Share();
     private final Deque<PendingAppend> waiting = new ArrayDeque<>(0);
     private final Deque<PendingAppend> inFlight = new ArrayDeque<>(1);
     private long waitingBytes;
     private long inFlightBytes;
     private int inFlightEvents;
+
+    /** The bytes that this queue's appends hold of the memory budget. */
     private long heapBytes;
 
     /** The resource that the first waiting append lacks; null if that append may be tried. */
     private @Nullable RefusalReason lacking;
 
+    /** Monotonic time at which {@link #lacking} is cleared for another try. */
     private long retryAtNs;
 
     public AppendQueue(StripeContext context) {
@@ -79,6 +84,7 @@ public final class AppendQueue {
      * for other appends, or until its ids are reserved.
      */
     public boolean prepare(PendingAppend append, EventNumbering numbering) {
+        // A producer's request may be a retry, be out of order, or have to wait for an earlier one.
         if (append.request != null && !producers.admit(append, context.nowMs())) {
             if (producers.wasFull()) {
                 loop.counters.refused(RefusalReason.PRODUCERS, context.clock.monotonicNs());
@@ -93,6 +99,7 @@ public final class AppendQueue {
             waitFirst(append);
             return false;
         }
+        // Send nothing more to a Redis that has stopped responding.
         PendingAppend oldest = inFlight.peek();
         if (oldest != null && context.sinceMs(oldest.sinceNs) > loop.silentMsMax() && loop.isSilent()) {
             append.fail(Problem.unavailable(storedBefore(append), "the live log doesn't answer"));
@@ -114,6 +121,7 @@ public final class AppendQueue {
             waiting.forEach(later -> later.bounced = null);
         }
         append.sinceNs = append.isDelayed ? context.clock.monotonicNs() : append.sinceNs;
+        // Without ids, the append gives its room back. Unless it was refused, it waits for the id reservation.
         if (!numbering.number(append)) {
             heapBytes -= append.heapBytes();
             loop.memory.budget.releaseRoom(append.heapBytes(), append.liveLogBytes(), redisShare);
@@ -293,6 +301,11 @@ public final class AppendQueue {
         return true;
     }
 
+    /**
+     * True if a waiting append stays ahead of one that now begins to wait for room.
+     *
+     * @param wasSent true if {@code append} has just bounced, so that it follows only those that bounced before it
+     */
     private static boolean isBefore(PendingAppend waits, PendingAppend append, boolean wasSent) {
         return wasSent
                 ? waits.bounced != null
@@ -305,6 +318,7 @@ public final class AppendQueue {
                 && loop.memory.budget.mayWait(append.unsentBytes());
     }
 
+    /** Marks an append as waiting for room, and counts it once in the metrics. */
     private void delay(PendingAppend append) {
         loop.counters.delayed.add(append.isDelayed ? 0 : 1);
         append.isDelayed = true;
@@ -322,6 +336,7 @@ public final class AppendQueue {
             return false;
         }
         append.bounced = refusal;
+        // Drop the ids; the next try gets new ones.
         append.minted(List.of());
         return true;
     }
@@ -391,6 +406,7 @@ public final class AppendQueue {
     /** @param sign 1 as the wait begins, and -1 as it ends */
     private void countWaiting(PendingAppend append, int sign) {
         waitingBytes += sign * append.bytes;
+        // An append that waits for room is counted apart, or it would take the room that it waits for.
         if (append.isDelayed) {
             loop.memory.budget.waitingChanged(sign * append.unsentBytes());
         } else {

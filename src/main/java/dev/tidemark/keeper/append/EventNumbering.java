@@ -52,7 +52,7 @@ public final class EventNumbering {
 
     private long packedStored;
 
-    /** The highest sequence that is stored; null if no writer has sent one. */
+    /** The highest stored value of the sequence by which writers may order their appends; null if none has sent one. */
     private @Nullable String sequence;
 
     /**
@@ -92,6 +92,7 @@ public final class EventNumbering {
         return mayMint(mint.endMs(context.nowMs(), append.events.size()));
     }
 
+    /** True if ids up to this time may be assigned now. */
     private boolean mayMint(long endMs) {
         // No ids while the record still has an earlier loss instead of the new one: the next opening would use the
         // wrong end for the gap.
@@ -123,6 +124,8 @@ public final class EventNumbering {
         boolean plain = window == null && stream.stripes() == 1;
         long fromMs =
                 plain ? nowMs : Math.max(nowMs, memory.frontier().position().ms() + 1);
+        // The first event carries the ordinals of earlier refused appends, and the last one the highest writer's
+        // sequence.
         List<OrdinalRange> carried = voided.takeUnwritten();
         List<Event> numbered = new ArrayList<>(append.events.size());
         String highest = WriterOrder.higher(sequence, append.order.sequence());

@@ -57,7 +57,7 @@ public final class PendingAppend {
 
     private final Promise<Appends.Appended> promise;
 
-    /** The events with the ids of the present try; empty before they are minted. */
+    /** The events with the ids of the present try; empty before the ids are assigned ("minted"). */
     public List<Event> minted = List.of();
 
     /** The Redis entries of {@link #minted}; empty until the append is sent. */

@@ -95,6 +95,7 @@ public final class ProducerHistory {
                 }
                 of.client = client;
                 of.lastMs = request.storedMs();
+                // Move the writer to the end of the map's order.
                 if (writers.size() > 1) {
                     writers.remove(id);
                     writers.put(of.id, of);

@@ -44,6 +44,7 @@ final class ProducerTable {
 
     /** The requests of one writer that are in progress or waiting. */
     private static final class PendingRequests {
+        /** The request in progress; null if there is none. */
         @Nullable
         PendingAppend underWay;
         /** True if nothing was remembered of the writer. */
@@ -74,9 +75,13 @@ final class ProducerTable {
     private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
 
     private HistoryState historyState = HistoryState.NONE;
+
+    /** Earliest monotonic time for the next attempt to restore the history. */
     private long restoreAtNs = Long.MIN_VALUE;
     private int keysUnderWay;
     private int newProducersUnderWay;
+
+    /** Number of all requests that wait in this table. {@link #waitingBytes} is their size. */
     private int waiting;
     private long waitingBytes;
     /** True if an append was refused because the history had no free slot. */
@@ -148,6 +153,7 @@ final class ProducerTable {
     private boolean admitAfterPending(PendingRequests turn, PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
         Producer tail = turn.last();
+        // Refuse an old epoch, a new epoch that doesn't begin at 0, and a number that skips one.
         if (producer.epoch() < tail.epoch()) {
             append.fail(Refusals.fenced(producer, tail.epoch()));
         } else if (producer.epoch() > tail.epoch() && producer.seq() > 0) {
@@ -171,6 +177,7 @@ final class ProducerTable {
         return left.epoch() < right.epoch() || (left.epoch() == right.epoch() && left.seq() < right.seq());
     }
 
+    /** Counts an append as waiting. If too many wait, refuses the append and returns false. */
     private boolean mayWait(PendingAppend append) {
         if (waiting >= limits.waitingMax() || waitingBytes + append.bytes > limits.inFlightBytesMax()) {
             append.fail(Problem.overloaded("too many requests of producers wait for those before them")
@@ -208,7 +215,7 @@ final class ProducerTable {
         } else if (producer.seq() > next) {
             append.fail(Refusals.gap(producer, next));
         } else if (producer.seq() == next) {
-            begin(append, false);
+            begin(append, /* isNew= */ false);
             return true;
         } else {
             StoredRequest first = known.find(producer.seq());
@@ -221,6 +228,7 @@ final class ProducerTable {
         return false;
     }
 
+    /** Decides on the request of a writer that isn't remembered, and so needs a slot in the history. */
     private boolean decideNew(PendingAppend append, long nowMs) {
         if (append.order.countsFromZero() && request(append).producer().seq() > 0) {
             append.fail(Refusals.gap(request(append).producer(), 0));
@@ -232,7 +240,7 @@ final class ProducerTable {
                 ? history.hasPlaceForKey(client, keysUnderWay, nowMs)
                 : history.hasPlaceForProducer(client, newProducersUnderWay, nowMs);
         if (hasPlace) {
-            begin(append, true);
+            begin(append, /* isNew= */ true);
         } else {
             full = true;
             append.fail(
@@ -260,6 +268,7 @@ final class ProducerTable {
         }
     }
 
+    /** Responds to a retry with the ids of its first try, or refuses it if its body differs. */
     private static void repeatResponse(PendingAppend append, StoredRequest first) {
         if (first.body() == null || first.body().equals(request(append).body())) {
             append.succeedAsRetry(first.ids());

@@ -95,6 +95,7 @@ final class WriterRequests {
         if (at < size && seq(at) == producer.seq()) {
             return;
         }
+        // Insert the row in order. If all rows are used, the oldest goes, unless the new request is older still.
         if (size < StoredRequest.PER_PRODUCER) {
             rows = size * WIDTH < rows.length ? rows : Arrays.copyOf(rows, StoredRequest.PER_PRODUCER * WIDTH);
             move(at, at + 1, size++ - at);

@@ -17,8 +17,13 @@ import org.jspecify.annotations.Nullable;
  * still free. Redis exits when it can't write its append-only file, so appends are refused before the disk is full.
  */
 public final class MemoryBudget {
+    /** The reserve is {@code memory.max} divided by this. */
     private static final int RESERVE_PART = 8;
+
+    /** Appends that wait for room may take {@code memory.max} divided by this. */
     private static final int WAITING_PART = 2;
+
+    /** See {@link #isWorthPacking}. */
     private static final long UNPACKED_BYTES_MAX = 8 << 20;
     /** Folded events are released early once the streams' own objects take more than the heap divided by this. */
     private static final int STREAMS_PART = 8;
@@ -207,6 +212,7 @@ public final class MemoryBudget {
         if (disk.get() < added) {
             return RefusalReason.DISK;
         }
+        // Redis was checked since this stripe's last append, so its share starts again.
         if (share.check != redis) {
             share.check = redis;
             share.added = 0;

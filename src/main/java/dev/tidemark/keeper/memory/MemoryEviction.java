@@ -40,6 +40,7 @@ public final class MemoryEviction {
     private final NavigableSet<Oldest> sealed =
             new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
 
+    /** The next {@link Oldest#number}, which keeps entries with equal times apart. */
     private long numbers;
 
     /** The stripes with an acceptance window. */
@@ -47,6 +48,7 @@ public final class MemoryEviction {
     /** Heap bytes of this keeper's events. */
     private long bytes;
 
+    /** End of the pause of {@link #FRUITLESS_NS}. {@link #crowdedNotBeforeNs} is that of {@link #UNFOLDED_NS}. */
     private long notBeforeNs;
     private long crowdedNotBeforeNs;
     /** True if an append was refused since the last tick. */
@@ -119,6 +121,7 @@ public final class MemoryEviction {
         }
     }
 
+    /** This keeper's part of a surplus, in proportion to its part of all bytes. */
     private long shareOf(long surplus) {
         return surplus <= 0 || bytes <= 0
                 ? 0
@@ -126,7 +129,7 @@ public final class MemoryEviction {
     }
 
     private void freeFolded(long wanted) {
-        if (wanted > 0 && clock.monotonicNs() >= crowdedNotBeforeNs && freeOldest(wanted, false) < wanted) {
+        if (wanted > 0 && clock.monotonicNs() >= crowdedNotBeforeNs && freeOldest(wanted, /* unfoldedToo= */ false) < wanted) {
             crowdedNotBeforeNs = clock.monotonicNs() + UNFOLDED_NS;
         }
     }
@@ -146,8 +149,8 @@ public final class MemoryEviction {
         for (StripeMemory memory : windows) {
             freed += memory.releaseArrivals();
         }
-        freed += freeOldest(wanted - freed, false);
-        freed += freeOldest(wanted - freed, true);
+        freed += freeOldest(wanted - freed, /* unfoldedToo= */ false);
+        freed += freeOldest(wanted - freed, /* unfoldedToo= */ true);
         if (freed == 0) {
             notBeforeNs = clock.monotonicNs() + FRUITLESS_NS;
         }

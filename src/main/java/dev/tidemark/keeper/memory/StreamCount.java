@@ -45,6 +45,7 @@ public final class StreamCount {
         this.clock = clock;
     }
 
+    /** Heap bytes that are budgeted for an awake stream: 4 KiB, and 8 KiB for each stripe. */
     private static long heapBudget(KeeperStream stream) {
         return (1 + 2L * stream.stripes()) * (4 << 10);
     }
@@ -86,7 +87,10 @@ public final class StreamCount {
         budgetedBytes.addAndGet(((long) streams + journals) * IDLE_BYTES);
     }
 
-    /** Leaves the number of all streams alone, because other threads read that meanwhile. */
+    /**
+     * Counts a stream as idle ({@code more} 1) or awake (-1). The total doesn't change meanwhile, because other threads
+     * read it.
+     */
     private void moveToIdle(KeeperStream stream, int more) {
         idle.addAndGet(stream.name().isJournal() ? 0 : more);
         budgetedBytes.addAndGet(more * (IDLE_BYTES - heapBudget(stream)));
@@ -104,6 +108,7 @@ public final class StreamCount {
         moveToIdle(stream, 1);
     }
 
+    /** True if the streams' budgets take more than three quarters of the heap. */
     public boolean isCrowded() {
         return takenByAll() > HEAP_BYTES / 4 * 3;
     }

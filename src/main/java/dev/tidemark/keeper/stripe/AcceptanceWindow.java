@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns ids to a stripe's events by the times that they claim. The <i>entry id</i>, under which Redis stores an
- * event, always shows the arrival. An event inside the window gets the next free id of the millisecond that it claims,
- * but never one above its entry id. A late event keeps its entry id. Owned by the {@link StripeMemory}; on the keeper's
- * event loop.
+ * Assigns ids to a stripe's events by the times that their writers state, or <i>claim</i>. The <i>entry id</i>, under
+ * which Redis stores an event, always shows the arrival. An event inside the window gets the next free id of the
+ * millisecond that it claims, but never one above its entry id. A late event keeps its entry id. Owned by the {@link
+ * StripeMemory}; on the keeper's event loop.
  */
 public final class AcceptanceWindow {
     private static final int SEQUENCES = 1 << EventId.SEQUENCE_BITS;
@@ -60,6 +60,7 @@ public final class AcceptanceWindow {
         use(event.entry());
     }
 
+    /** Marks an id as taken, if it has this stripe's node number and a later event could still get it. */
     private void use(Position number) {
         boolean ours = number.seq() >>> EventId.SEQUENCE_BITS == node;
         if (ours && number.ms() >= frontier.position().ms()) {

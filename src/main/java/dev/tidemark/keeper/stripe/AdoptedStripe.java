@@ -31,7 +31,11 @@ import org.jspecify.annotations.Nullable;
 public final class AdoptedStripe extends StripeOwner {
     private final Keeper keeper;
     private @Nullable Future<Void> opening;
+
+    /** The stream's newest entry; null if it has never had one. */
     private @Nullable Entry newest;
+
+    /** The newest event that the archive is known to have had; see {@link Archived#once}. */
     private Position once = Position.ZERO;
     private boolean closed;
 
@@ -92,7 +96,7 @@ public final class AdoptedStripe extends StripeOwner {
         }
     }
 
-    /** The end of the stream; the caller adds the key's note. The stripe must be open. */
+    /** The end of the stream; the caller adds the key's stored state. The stripe must be open. */
     public Opened end() {
         boolean inDoubt = loop.reservation.mayLackEvents(stream.record());
         return new Opened(
@@ -118,6 +122,7 @@ public final class AdoptedStripe extends StripeOwner {
         long ordinal = memory.lastOrdinal();
         Position id = stream.snapshot(0).tail();
         int taken = 0;
+        // Merge losses and entries by ordinal. The extra round takes the losses after the last entry.
         for (int i = 0; i <= entries.size(); i++) {
             long next = i < entries.size() ? entries.get(i).ordinal() : Long.MAX_VALUE;
             while (taken < lost.size() && lost.get(taken).ordinals().first() < next) {

@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * Detects changes that other programs make to one stripe's key. A check costs Redis almost nothing: it compares the
  * number of entries with the ordinals of the first and the last one. The live log is searched for foreign entries only
  * if there are more entries than ordinals, or if the first or last entry is foreign. Foreign entries are moved to
- * quarantine. If unfolded events are gone from Redis, memory is folded at once. On the keeper's event loop.
+ * quarantine. The request for these numbers is the <i>census</i>. If unfolded events are gone from Redis, memory is
+ * folded at once. On the keeper's event loop.
  */
 public final class ForeignEntryCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ForeignEntryCheck.class);
@@ -145,6 +146,7 @@ public final class ForeignEntryCheck {
      * @param <S> a stripe
      */
     public static final class Rounds<S> {
+        /** Interval between two batches of checks. A batch has {@link #STRIPES_A_LOOK} stripes. */
         private static final long LOOK_NS = 100_000_000;
         private static final int STRIPES_A_LOOK = 5;
         /** Most batches of checks that are made up after a pause, so that Redis can serve other requests too. */

@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies that a key belongs to this stripe, and starts the mint above every id that the key holds or held. An id that
- * is too far ahead to be Tidemark's was written by another program, and Redis would refuse everything below it. Such
- * entries are moved to quarantine, and the key's last id is reset. On the keeper's event loop.
+ * Verifies that a key belongs to this stripe, and starts the {@link Mint}, the generator of ids, above every id that
+ * the key holds or held. An id that is too far ahead to be Tidemark's was written by another program, and Redis would
+ * refuse everything below it. Such entries are moved to quarantine, and the key's last id is reset. On the keeper's
+ * event loop.
  */
 final class LastIdRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LastIdRepair.class);
@@ -80,6 +81,11 @@ final class LastIdRepair {
         return Position.max(there.lastGenerated(), there.last());
     }
 
+    /**
+     * Handles a key whose last id is far ahead: continues above it if that is plausible, and otherwise resets the key.
+     *
+     * @param ours the newest entry that a keeper may have written
+     */
     private Future<LiveLogState> startAbove(LiveLogState there, Position ours) {
         boolean foreign = there.last().isAfter(ours);
         long aheadMs = foreign ? AHEAD_MS : OURS_AHEAD_MS_MAX;
@@ -89,7 +95,7 @@ final class LastIdRepair {
         }
         LOG.warn("stripe {}: others put its position to {}; it is put back", context.stripe, highest(there));
         mint.startAfter(ours);
-        return context.quarantine(appender, ours, true)
+        return context.quarantine(appender, ours, /* everything= */ true)
                 .compose(clean -> appender.restorePosition(context.stripe, ours, mint.fence(0)))
                 .compose(restored -> appender.state(context.stripe));
     }

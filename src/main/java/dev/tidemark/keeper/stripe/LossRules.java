@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which events of a stripe are lost when it opens. A loss before an existing event shows as missing ordinals,
  * once the entries are loaded. A loss at the end needs other evidence, which the fence would destroy, so it is decided
- * first. All methods are pure functions of the {@link StripeEvidence}.
+ * first. All methods are pure functions of the {@link StripeEvidence}. The <i>key</i> is the stripe's live log in
+ * Redis. The <i>recorded loss</i> is one that an earlier opening has written to the stream's record. A <i>hole</i> is a
+ * run of missing ordinals.
  */
 final class LossRules {
     private LossRules() {}
@@ -97,6 +99,10 @@ final class LossRules {
         return e.start().isAllFolded() && isKeyOlder(e);
     }
 
+    /**
+     * True if the opening must fetch the watermark from Redis, for {@link EndRule#WATERMARK_WAS_HIGHER}: a young
+     * stream's key is empty, and no other evidence shows whether its entries were archived.
+     */
     static boolean needsCopiedWatermark(StripeEvidence e) {
         LiveLogState key = e.key().state();
         return e.stripe().isYoung()
@@ -107,6 +113,7 @@ final class LossRules {
                 && key.lastGenerated().isAfter(e.archived().watermark());
     }
 
+    /** True if a rule will compare the ordinal of the key's newest entry, which costs the opening a read. */
     static boolean needsNewestOrdinal(StripeEvidence e) {
         return !e.key().state().last().equals(Position.ZERO)
                 && ((e.recorded() != null
@@ -149,11 +156,13 @@ final class LossRules {
                 && newest < e.archived().lastOrdinal();
     }
 
+    /** True if a young stream may once have had events beyond any loss that its archive has recorded. */
     private static boolean isQueueShort(StripeEvidence e) {
         Gap archived = e.archived().untold();
         return e.stripe().isYoung() && (archived == null || e.archived().once().isAfter(archived.to()));
     }
 
+    /** The end of the recorded loss, if that loss was at the stripe's end and the key has no later ordinal. */
     private static Position recordedAtEnd(StripeEvidence e) {
         StoredLoss stored = e.unarchived();
         return stored == null
@@ -161,6 +170,7 @@ final class LossRules {
                 : when(stored.isPassedOver() && stored.ordinal() > e.key().newestOrdinal(), stored.through());
     }
 
+    /** True if the key's last id comes from a fence, and so doesn't stand for an entry. */
     private static boolean endsWithFence(StripeEvidence e) {
         Position last = e.key().state().lastGenerated();
         StoredLoss recorded = e.recorded();
@@ -191,6 +201,7 @@ final class LossRules {
         Position atEnd = when(!isFinished, lostAtEnd(e));
         StoredLoss stored = e.unarchived();
         StoredLoss followed = followed(e, loaded);
+        // First find the holes. Void ordinals, and that of a recorded loss which an event follows, are none.
         OrdinalSet known = new OrdinalSet();
         if (followed != null) {
             known.add(followed.ordinal());
@@ -215,6 +226,7 @@ final class LossRules {
             // Perhaps only some of the recorded loss's events have returned.
             after = Position.min(after, stored.from());
         }
+        // Widen the range by a loss at the end, and by one that the archive has recorded.
         through = Position.max(through, atEnd);
         Gap archived = e.archived().untold();
         if (archived != null) {
@@ -224,6 +236,7 @@ final class LossRules {
         if (hasEnd) {
             return Losses.of(loss(e, after, through, loaded.lastOrdinal() + 1, Loss.Kind.END));
         }
+        // Nothing is lost at the end. Report the recorded loss, and the range of the holes unless that loss covers it.
         Losses ends = followed == null || (loaded.isWindowed() && holes.last > followed.ordinal())
                 ? Losses.NONE
                 : Losses.of(loss(e, followed.from(), followed.through(), followed.ordinal(), Loss.Kind.END));

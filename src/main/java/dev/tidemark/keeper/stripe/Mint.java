@@ -19,6 +19,8 @@ public final class Mint {
     private static final int FENCE = SEQUENCES - 1;
 
     private final int node;
+
+    /** The millisecond of the last id. {@link #cellSequence} is its sequence. */
     private long cellMs = EventId.EPOCH_MS - 1;
     private int cellSequence = FENCE;
     private Position last = Position.ZERO;
@@ -78,6 +80,7 @@ public final class Mint {
         return EventId.LOW_MASK - 2 - Math.floorMod(through.ms() + through.seq(), FENCE - 2);
     }
 
+    /** Builds the id for the current millisecond and sequence, and makes it the last one. */
     private Position at() {
         last = new Position(cellMs, ((long) node << EventId.SEQUENCE_BITS) | cellSequence);
         return last;

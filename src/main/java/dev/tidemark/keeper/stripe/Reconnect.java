@@ -45,6 +45,7 @@ public final class Reconnect {
     /** The newest ordinal in Redis when Redis was found to have lost entries; -1 if that never happened. */
     private long lackingSince = -1;
 
+    /** The rules from the opening that recognise lost entries which a restored Redis brings back. */
     private ReturnedEntryRules givenAtOpening = ReturnedEntryRules.NONE;
     /** {@link #givenAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
     private ReturnedEntryRules given = ReturnedEntryRules.NONE;

@@ -86,7 +86,7 @@ record ReturnedEntryRules(List<Excluded> excluded) {
                     "stripe {}: the lost entries from {} on are back, too late for their ordinals; they go to quarantine",
                     context.stripe,
                     oldest);
-            return context.quarantine(appender, oldest.previous(), true)
+            return context.quarantine(appender, oldest.previous(), /* everything= */ true)
                     .compose(moved -> appender.state(context.stripe));
         });
     }

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *   COLD ───────────────> OPENING ─────────────> OPEN ────────────────────────────────> PARTED
  *    ^                       │                     ^                                       │ connected, all
  *    └────── failed ─────────┘                     └──────────── RESUMING <────────────────┘ responses in
- *                                                   fenced, outcome of open appends known
+ *                                                   fenced, outcome of appends in flight known
  * </pre>
  *
  * A lost connection leaves the outcome of the appends in flight unknown. So the stripe is fenced before anything else is appended: Redis then
@@ -59,14 +59,20 @@ public final class StripeKeeper extends StripeOwner {
      */
     private static final long LATE_APPEND_MS = 600_000;
 
+    /** For a step of {@link #guard} that handles no append of its own. */
     private static final List<PendingAppend> NONE = List.of();
 
     /** The states of a stripe. Only {@link #become} changes the state. */
     private enum State {
+        /** Not opened yet, or the opening has failed. */
         COLD,
         OPENING,
         OPEN,
+
+        /** Cut off from the live log. Appends wait until the stripe can be fenced. */
         PARTED,
+
+        /** The fence and the read after it are running. */
         RESUMING,
         CLOSED
     }
@@ -234,6 +240,7 @@ public final class StripeKeeper extends StripeOwner {
         if (state == State.CLOSED) {
             return;
         }
+        // Three cases: Redis may have stored the append, has refused it until a fence, or has certainly not stored it.
         if (!failure.kind().notExecuted()) {
             append.decidedByFence = true;
             disconnect();
@@ -401,6 +408,7 @@ public final class StripeKeeper extends StripeOwner {
 
     private void disconnect() {
         if (state == State.OPEN || state == State.RESUMING) {
+            // Make the time odd, because 0 means never.
             disconnectedNs = queue.isEmpty() ? disconnectedNs : loop.clock.monotonicNs() | 1;
             reconnect.begin();
             become(State.PARTED);

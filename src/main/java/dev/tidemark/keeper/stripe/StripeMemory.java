@@ -235,7 +235,10 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
     }
 
-    /** Takes the events of an append. Large packs are kept beside the events if the fold can write them unchanged. */
+    /**
+     * Takes the events of an append. Large packs, the compressed blocks that Redis got, are kept beside the events if
+     * the fold can write them unchanged.
+     */
     void store(NewEntries acknowledged) {
         if (staysPacked(acknowledged)) {
             storePacked(acknowledged);
@@ -245,6 +248,7 @@ public final class StripeMemory {
         int at = 0;
         for (Block pack : acknowledged.packs()) {
             if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= Block.KEPT_BYTES_MIN) {
+                // Store the events through the pack's first one, and then attach the block to the timeline.
                 int second = (int) (pack.firstOrdinal() - events.get(0).ordinal()) + 1;
                 events.subList(at, second).forEach(this::store);
                 at = second;
@@ -254,6 +258,7 @@ public final class StripeMemory {
         store(at == 0 ? events : events.subList(at, events.size()));
     }
 
+    /** True if an append's events are kept only compressed, because nobody reads the stream and memory is filling. */
     private boolean staysPacked(NewEntries entries) {
         return window == null
                 && PackedChunks.suits(entries, stream.settings())
@@ -272,6 +277,7 @@ public final class StripeMemory {
             at += pack.count();
         }
         acknowledged.events().forEach(this::note);
+        // No events are left to add. The call releases folded chunks, and records the use.
         store(List.of());
     }
 
@@ -306,6 +312,7 @@ public final class StripeMemory {
         note(event);
     }
 
+    /** Updates the frontier's tail, the last id and the last ordinal for an acknowledged event. */
     private void note(Event event) {
         frontier().acknowledged(event);
         lastEvent = Position.max(lastEvent, event.id());
@@ -543,6 +550,7 @@ public final class StripeMemory {
             return;
         }
         long bytes = Slice.jsonBytes(older);
+        // Fill up to the wanted depth. Beyond it, cache only a small read of a fully folded stripe.
         boolean isWanted = chunks.count() < depth.events()
                 ? bytes <= REMEMBERED_BYTES_MAX
                 : !hasUnfolded() && Slice.jsonBytes(found) <= StripeOpening.NEWEST_BYTES;

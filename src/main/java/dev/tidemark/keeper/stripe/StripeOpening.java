@@ -66,8 +66,11 @@ public final class StripeOpening {
     /** Null for a stream that was just created, which is opened without any request. */
     private @Nullable StripeEvidence evidence;
 
+    /** The entries next to the end of the loss in the stream's record, at most one on each side. */
     private final List<Event> aroundRecorded = new ArrayList<>(0);
     private long newestBytes;
+
+    /** The newest entry that was loaded; null if there is none. */
     private @Nullable Event last;
     /** True if events may be lost after the newest one that was found. */
     private boolean lacksEnd;
@@ -97,7 +100,7 @@ public final class StripeOpening {
 
     public Losses losses = Losses.NONE;
 
-    /** See {@link LossRules#isVisibleWithoutRecord}. */
+    /** True if the data directory shows a loss at the end even without the stream's record. */
     boolean isWitnessed;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
@@ -139,7 +142,7 @@ public final class StripeOpening {
                 context.stream.isNewAndYoung() && Math.abs(context.clock.wallMs() - context.stream.createdMs()) < 1_000;
         if (isJustCreated && !before.happened()) {
             StripeOpening empty = new StripeOpening(context, appender, NOTHING, before);
-            empty.takeNewest(true);
+            empty.takeNewest(/* loadedAll= */ true);
             return Future.succeededFuture(empty);
         }
         return context.loop
@@ -192,6 +195,7 @@ public final class StripeOpening {
                 : null;
     }
 
+    /** True if the stored last acknowledgement is certainly the stripe's last. */
     private boolean isLastKnown() {
         return reservation.acknowledged().isExact() && acknowledged.isCertain();
     }
@@ -250,6 +254,8 @@ public final class StripeOpening {
     private Future<Void> fenceAtLoss(LiveLogState there, Position lost) {
         mint.startAfter(lost);
         Position end = Mint.isFence(lost) ? lost.previous() : lost;
+        // The loss's end will do as the fence if no earlier writer can have a higher id, and Redis and the archive have
+        // none.
         boolean isEnough = !before.happened()
                 && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
                 && !end.isBefore(there.lastGenerated())
@@ -272,6 +278,7 @@ public final class StripeOpening {
                         .map(ordinal -> evidence(new StripeEvidence.Key(there, ordinal, copied))));
     }
 
+    /** Moves lost entries that a restored Redis has brought back to quarantine, and then gathers the evidence again. */
     private Future<StripeEvidence> withoutReturned(StripeEvidence found) {
         LiveLogState key = found.key().state();
         return withRepeats(ReturnedEntryRules.of(archived, context.stream.stripes()), found)
@@ -292,7 +299,7 @@ public final class StripeOpening {
                 || end.isAfter(loss.through())) {
             return Future.succeededFuture(given);
         }
-        // Once a stream's window is removed, the archive doesn't report which of its ordinals are open.
+        // Once a stream's window is removed, the archive doesn't report which ordinals it lacks.
         boolean hasWindow = context.stream.settings().acceptanceWindowMs() > 0;
         return appender.range(context.stripe, archived.watermark(), Position.MAX, StripeContext.PAGE)
                 .map(page -> hasWindow || areInOrder(page.events())
@@ -304,7 +311,10 @@ public final class StripeOpening {
         return events.stream().allMatch(event -> event.id().equals(event.entry()));
     }
 
-    /** The ordinals that the archive and this opening have assigned. */
+    /**
+     * The rules that recognise a lost entry if it comes back, from the ordinals that the archive and this opening have
+     * assigned.
+     */
     ReturnedEntryRules given() {
         // An append of the previous process may have arrived between the evidence and the fence.
         Position found = Position.max(
@@ -404,6 +414,8 @@ public final class StripeOpening {
         boolean all = dropWhatTheArchiveContinues() || loadedAll;
         last = newest.peekLast();
         Event first = newest.peekFirst();
+        // If memory continues the archive, the floor is the watermark. Otherwise it lies just below the first loaded
+        // event.
         boolean joinsArchive = first == null || (all && first.id().isAfter(archived.watermark()));
         floor = joinsArchive ? archived.watermark() : first.id().previous();
         floorOrdinal = joinsArchive ? archived.endOrdinal() : first.ordinal() - 1;

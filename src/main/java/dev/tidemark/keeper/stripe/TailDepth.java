@@ -41,6 +41,7 @@ final class TailDepth {
                 && !stream.record().settings().containsKey(Setting.TAIL_CAPACITY);
     }
 
+    /** The number of newest events to keep now. */
     int events() {
         int capacity = context.stream.settings().tailCapacity();
         int least = Math.max(forTrims(), context.stream.hasFollowers() ? FOLLOWED : SHORT);
@@ -64,6 +65,7 @@ final class TailDepth {
         return kept <= context.stream.settings().tailCapacity() ? (int) kept : 0;
     }
 
+    /** The most events that a read has asked for, in this period or the previous one. */
     private int read() {
         return Math.max(earlier, context.published.readDepth);
     }

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Audits an open stream. Three independent counts must add up:
+ * Audits an open stream. W is the watermark, the newest archived event. Three independent counts must add up:
  *
  * <pre>
  *   appended   the keeper's last acknowledged ordinal            taken second

@@ -44,10 +44,14 @@ public final class Audits {
     private final Supplier<? extends Collection<? extends LiveStream>> streams;
     private final Port port;
     private final Clock clock;
+
+    /** The share of time that reading one entry uses up under the rate limit. */
     private final long entryNs;
 
     private final Map<StreamId, Seen> seen = new HashMap<>();
     private final Deque<LiveStream> changed = new ArrayDeque<>();
+
+    /** The unchanged streams that are still to be audited in this rotation. */
     private final Deque<LiveStream> round = new ArrayDeque<>();
     private boolean ticking;
     private long scanAtNs;
@@ -59,7 +63,7 @@ public final class Audits {
 
     /** The reads that audits need. */
     public interface Port {
-        /** W as the archive knows it now, without waiting. */
+        /** The watermark as the archive knows it now, without waiting. */
         Position watermark(LiveStream stream);
 
         /** Audits an open stream; on the caller's context. */
@@ -171,6 +175,7 @@ public final class Audits {
         return stream;
     }
 
+    /** Delays the next audit in proportion to the entries that this one has read. */
     private void charge(StreamAudit audit) {
         long entries =
                 audit.stripes().stream().mapToLong(StreamAudit.Stripe::live).sum();

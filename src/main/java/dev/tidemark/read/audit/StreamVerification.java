@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a stream of the running server. First the archive is checked up to W. Then each event that the live log also holds is compared
- * with the archive. The archive is read on workers, a bounded piece at a time, while appends, folds and reads go on. One caller at a time.
+ * Checks a stream of the running server. First the archive is checked up to the watermark W. Then each event that the
+ * live log also holds is compared with the archive. The archive is read on workers, a bounded piece at a time, while
+ * appends, folds and reads go on. One caller at a time.
  */
 public final class StreamVerification implements Verification {
     private static final Logger LOG = LoggerFactory.getLogger(StreamVerification.class);
@@ -39,6 +40,8 @@ public final class StreamVerification implements Verification {
     private boolean archiveDone;
     private boolean running;
     private boolean stopped;
+
+    /** The stripe whose live log is being compared. {@link #liveAfter} is the last entry compared there. */
     private int stripe;
     private Position liveAfter = Position.ZERO;
     private long compared;
@@ -89,6 +92,7 @@ public final class StreamVerification implements Verification {
         return source.live(stripe, liveAfter, through, LIVE_PAGE)
                 .compose(this::compare)
                 .recover(failure -> {
+                    // Skip the remaining stripes.
                     stripe = Integer.MAX_VALUE;
                     return Future.succeededFuture(List.of(new Finding(
                             Kind.NOTE,

@@ -13,11 +13,13 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.util.List;
 
 /**
- * Counts the events that one stripe holds above W, and compares the result with the keeper's last ordinal and the
- * archive's count. Ordinals that are acknowledged after the audit's start are left to the next audit. No I/O.
+ * Counts the events that one stripe holds above the watermark W, and compares the result with the keeper's last ordinal
+ * and the archive's count. Ordinals that are acknowledged after the audit's start are left to the next audit. No I/O.
  */
 final class StripeTally {
     private final long appended;
+
+    /** The ordinal that the keeper has left unused to mark a loss; 0 if there is none. */
     private final long freeOrdinal;
     /** True if events may be archived in another order than they arrived. Otherwise the archive accounts for all ordinals up to its highest. */
     private final boolean windowed;
@@ -32,7 +34,11 @@ final class StripeTally {
     private long live;
     private long lost;
     private long voided;
+
+    /** Number of counted ordinals above {@link #freeOrdinal}. */
     private long afterFreeOrdinal;
+
+    /** Number of entries whose ordinal was already accounted for. */
     private long surplus;
 
     /**
@@ -139,6 +145,7 @@ final class StripeTally {
         // With a window, the archive may already count some of the void ordinals.
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
+        // Ordinals of a known loss that the archive hasn't recorded yet are no mismatch.
         long pending = windowed
                 ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAmong(rest))
                 : isPending() ? 1 + missing(archivedOrdinal + 1, freeOrdinal - 1) : 0;

@@ -54,6 +54,7 @@ record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean mo
                 given.addForReader(chunk, i, cursor, id.isAfter(snapshot.frontier()));
             }
         }
+        // A stripe without further arrivals moves its floor to its end.
         boolean more = false;
         for (int s = 0; s < reached.size(); s++) {
             StripeSnapshot stripe = snapshot.stripes().get(s);

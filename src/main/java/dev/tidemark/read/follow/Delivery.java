@@ -47,7 +47,7 @@ final class Delivery {
      * events.
      */
     void deliver(List<Slice> events, List<Gap> gaps, MergeRead merge) {
-        VisibleEvents visible = VisibleEvents.of(source, events, gaps, false);
+        VisibleEvents visible = VisibleEvents.of(source, events, gaps, /* descending= */ false);
         List<Slice> rest = visible.events();
         for (Gap gap : visible.gaps()) {
             deliver(Slice.through(rest, gap.from()));
@@ -73,7 +73,7 @@ final class Delivery {
 
     /** Delivers a gap that contains no undelivered event. */
     void deliver(Gap gap) {
-        deliver(gap, true);
+        deliver(gap, /* done= */ true);
     }
 
     /**

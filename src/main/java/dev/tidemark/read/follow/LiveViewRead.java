@@ -99,6 +99,8 @@ public final class LiveViewRead {
         private final StreamSource source;
         private final List<Slice> provisional;
         private final Position frontier;
+
+        /** Number of provisional events that weren't returned yet. They are the first ones of the list. */
         private int left;
 
         /** The position above which all events and gaps were returned. */

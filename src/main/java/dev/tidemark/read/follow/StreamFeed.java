@@ -16,8 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link FanOut}. A round
- * serves all members from one snapshot, and those at the same position share one list of events.
+ * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link
+ * FanOut}. A round serves all these subscriptions, the members, from one snapshot, and those at the same position share
+ * one list of events.
  */
 final class StreamFeed implements FanOut.Work<StreamSubscription> {
     /**

@@ -70,6 +70,8 @@ public final class StreamSubscription implements Subscription {
 
     private boolean paused;
     private boolean reading;
+
+    /** True while a slow subscriber waits to skip to the tail, which it does once it is writable again. */
     private boolean skipping;
 
     /**
@@ -77,7 +79,10 @@ public final class StreamSubscription implements Subscription {
      */
     private boolean caughtUpIsDue;
 
+    /** True during the pause before a failed read is retried. */
     private boolean waiting;
+
+    /** True if the live log was unreachable when that pause began, so that its return ends the pause early. */
     private boolean waitingForLiveLog;
     private int attempts;
 
@@ -95,7 +100,7 @@ public final class StreamSubscription implements Subscription {
         this.seams = seams;
         this.limits = limits;
         this.feeds = feeds;
-        merge = new MergeRead(source, ReaderPosition.at(Position.ZERO), true, Position.MAX);
+        merge = new MergeRead(source, ReaderPosition.at(Position.ZERO), /* fromEarliest= */ true, Position.MAX);
         delivery = new Delivery(source, request, subscriber, this);
         feed = feeds.join(source.stream(), loop, this);
     }
@@ -179,6 +184,7 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         ClientMemory memory = source.memory();
+        // A page from memory needs neither a reservation nor a permit.
         long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(limits.batchBytes());
         Subscriber.ReadPermit permit = bytes == 0 ? Subscriber.ReadPermit.FREE : subscriber.requestRead();
         if (permit == null) {
@@ -202,7 +208,7 @@ public final class StreamSubscription implements Subscription {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
             // Discard the page and read it again later, because a pause may last for ever and must hold no memory.
-            merge = new MergeRead(source, merge.readerPosition(delivery.through()), false, Position.MAX);
+            merge = new MergeRead(source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
             run();
         } else {
             deliver(next.result());
@@ -376,6 +382,7 @@ public final class StreamSubscription implements Subscription {
         subscriber.events(VisibleEvents.ofArrivals(source, events));
     }
 
+    /** Treats a subscriber that can't keep up as its request says: serves it from storage, skips ahead, or closes. */
     private void fallBehind(StreamSnapshot snapshot, boolean writable) {
         switch (request.slow()) {
             case ARCHIVE -> goBack();
@@ -396,12 +403,13 @@ public final class StreamSubscription implements Subscription {
         }
     }
 
+    /** Returns from following the tail to reading history, at the subscriber's position. */
     private void goBack() {
         Cursor cursor = cursor();
         ReaderPosition from = arrivals.now;
         arrivals.now = null;
         if (from != null) {
-            merge = new MergeRead(source, from, false, Position.MAX);
+            merge = new MergeRead(source, from, /* fromEarliest= */ false, Position.MAX);
             delivery.movedTo(from.through());
         }
         enter(State.CATCHING_UP);

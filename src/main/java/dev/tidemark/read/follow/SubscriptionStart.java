@@ -52,6 +52,7 @@ public record SubscriptionStart(
     public static Future<SubscriptionStart> find(StreamSource source, SubscribeRequest request, ReadLimits limits) {
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
+            // The stream has become idle again right after its opening.
             if (opened && !snapshot.isOpen()) {
                 return find(source, request, limits);
             }
@@ -85,7 +86,7 @@ public record SubscriptionStart(
         List<Slice> provisional = request.view() == View.LIVE ? snapshot.provisional() : List.of();
         if (n > provisional.size() || provisional.isEmpty()) {
             Position end = snapshot.end().next();
-            ReverseRead read = new ReverseRead(source, end, Position.ZERO, true);
+            ReverseRead read = new ReverseRead(source, end, Position.ZERO, /* toEarliest= */ true);
             return newest(source, read, end, n - provisional.size(), limits);
         }
         List<Slice> newest = provisional.subList(provisional.size() - n, provisional.size());
@@ -139,6 +140,7 @@ public record SubscriptionStart(
         return reached.map(v -> at(ReaderPosition.at(cursor), List.of()));
     }
 
+    /** The gap for a reader whose cursor belongs to an earlier stream of this name. */
     private static Gap reset(StreamSource source) {
         Position earliest = source.earliestArchived();
         Position through = earliest.equals(Position.ZERO) ? Position.ZERO : EventId.lastBelow(earliest);

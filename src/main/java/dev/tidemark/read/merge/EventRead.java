@@ -85,6 +85,8 @@ public final class EventRead {
         }
         return source.live(stripe, id.previous(), id, 1)
                 .compose(live -> {
+                    // A fold has archived the event meanwhile, and a trim may have removed it before it was read. Start
+                    // again.
                     if (!id.isAfter(source.watermarkAgain(watermark))) {
                         return read(source, id);
                     }
@@ -97,6 +99,7 @@ public final class EventRead {
                         Future.failedFuture(failure instanceof LiveLogException ? source.unreachable() : failure));
     }
 
+    /** "Not found", unless another owner may have appended the event. */
     private static Problem none(StreamSource source, Position id) {
         return source.stream().isOurs()
                 ? Problem.notFound("stream '" + source.stream().name() + "' has no event "

@@ -23,13 +23,14 @@ public final class IdleTail {
                 source.stream().idleTail(), source.earliestArchived().previous());
         if (endsAt(kept, last) && isEnough(source, kept, n)) {
             source.countRead(ReadMetrics.Origin.MEMORY, Math.min(n, Slice.count(kept)));
-            return Future.succeededFuture(toTail(source, kept, n, true, bytesMax));
+            return Future.succeededFuture(toTail(source, kept, n, /* complete= */ true, bytesMax));
         }
         // Read at least one event even if n is 0, to verify that the newest event exists.
-        ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, true);
+        ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, /* toEarliest= */ true);
         return TailRead.further(source, read, List.of(), Math.max(1, n), bytesMax, true)
                 .map(deep -> {
                     List<Slice> events = deep.events();
+                    // All events are erased, so an empty tail is right.
                     if (last.equals(source.horizon()) && deep.complete()) {
                         return Optional.of(TailRead.fitted(source, events, true, source.cursor(last), bytesMax));
                     }
@@ -38,10 +39,11 @@ public final class IdleTail {
                     }
                     if (deep.complete() && isEnough(source, events, n)) {
                         source.keep(events);
-                        return toTail(source, events, n, true, bytesMax);
+                        return toTail(source, events, n, /* complete= */ true, bytesMax);
                     }
+                    // Too few events are expected only if the limit of bytes has cut the read.
                     return Slice.jsonBytes(events) >= bytesMax
-                            ? toTail(source, events, n, false, bytesMax)
+                            ? toTail(source, events, n, /* complete= */ false, bytesMax)
                             : Optional.empty();
                 });
     }

@@ -5,8 +5,8 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 
 /**
- * Counts the final events of a stream. The archive knows its own count. Events above W are counted in memory, or read
- * page by page if memory lacks some.
+ * Counts the final events of a stream. The archive knows its own count. Events above the watermark are counted in
+ * memory, or read page by page if memory lacks some.
  */
 public final class LengthRead {
     private static final int PAGE_EVENTS = 8_192;
@@ -33,7 +33,7 @@ public final class LengthRead {
             long above = snapshot.countAfter(watermark) - snapshot.provisional().size();
             return Future.succeededFuture(archived + above);
         }
-        MergeRead above = new MergeRead(source, ReaderPosition.at(watermark), false, snapshot.end());
+        MergeRead above = new MergeRead(source, ReaderPosition.at(watermark), /* fromEarliest= */ false, snapshot.end());
         return countOn(source, above, archived);
     }
 

@@ -19,9 +19,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads events above W that have left memory, from the live logs of all stripes, page by page in id order. Only trims
- * may remove events from a live log, and never above W. So a stripe's ordinals must continue without a hole up to those
- * in memory, and a missing ordinal is a lost event. Each instance serves one reader.
+ * Reads events above the watermark W that have left memory, from the live logs of all stripes, page by page in id
+ * order. Only trims may remove events from a live log, and never above W. So a stripe's ordinals must continue without
+ * a hole up to those in memory, and a missing ordinal is a lost event. Each instance serves one reader.
  */
 final class LiveLogRead {
     private static final long UNKNOWN = -1;
@@ -42,6 +42,7 @@ final class LiveLogRead {
      */
     private boolean[] endsThere = {};
 
+    /** The position at which the last page ended. */
     private Position at = Position.ZERO;
 
     /**
@@ -139,6 +140,7 @@ final class LiveLogRead {
         });
     }
 
+    /** Merges the stripes' parts into one page, up to the position that all of them have reached. */
     private Page merge(List<Part> parts, Position end, PageBuilder page) {
         Position through = end;
         for (Part part : parts) {
@@ -219,6 +221,10 @@ final class LiveLogRead {
         return List.of(events.view().slice());
     }
 
+    /**
+     * Finds the missing ordinals before each event of a page. After a stripe's last page, one more round checks those
+     * between its last event and the floor of memory.
+     */
     private List<Gap> gaps(int stripe, StripeSnapshot memory, Position after, LiveLogPage page) {
         List<Gap> gaps = new ArrayList<>();
         OrdinalSet refused = null;

@@ -41,6 +41,8 @@ public final class LiveTail {
         StripeSnapshot memory = stream.snapshot(0);
         int count = (int) Math.min(wanted, memory.floorOrdinal());
         FoldStatus.LiveLog live = SeamRead.liveLog(stream, folds.apply(stream));
+        // Use Redis only for a short tail of a young stream without a window or known losses, and only if its last
+        // measured length shows that the events aren't trimmed.
         if (count < 1
                 || count > EVENTS_MAX
                 || live == null
@@ -66,6 +68,10 @@ public final class LiveTail {
         return found.future();
     }
 
+    /**
+     * Reverses the entries into one slice. Empty unless they are exactly the consecutive events below memory, and fit a
+     * page.
+     */
     private static List<Slice> rising(StreamSource source, List<Event> falling, StripeSnapshot memory) {
         Position earliest = source.archive().earliest();
         long ordinal = memory.floorOrdinal();

@@ -18,7 +18,7 @@ import java.util.List;
  * reported as gaps.
  *
  * <p>Each step reads from the source that has the next events now: memory, if it goes back far enough; otherwise the
- * archive, if the position is below W; otherwise the live log.
+ * archive, if the position is below the watermark W; otherwise the live log.
  *
  * <p>THE RULE: after each page of the live log, W is read again. If W has passed the start of the page, some of its
  * events may have been trimmed before they were read. So the page is discarded, and that part is read from the archive.
@@ -240,6 +240,7 @@ public final class MergeRead implements PagedRead {
         Position watermark = source.watermark();
         return liveLog.next(snapshot, position, end, page)
                 .compose(live -> {
+                    // THE RULE of the class comment: discard the page.
                     if (source.watermarkAgain(watermark).isAfter(position)) {
                         return fill(page);
                     }

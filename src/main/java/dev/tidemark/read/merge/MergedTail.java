@@ -29,6 +29,8 @@ public final class MergedTail {
     private final StripeTails keepers;
     private final int n;
     private final View view;
+
+    /** Completes when the keepers' time is up, or when the read has ended. */
     private final Promise<Void> timeout = Promise.promise();
     private boolean complete = true;
 
@@ -70,6 +72,9 @@ public final class MergedTail {
                 .onComplete(done -> timeout.tryComplete());
     }
 
+    /**
+     * Returns a keeper's response. If the time is up first, returns {@code otherwise} and marks the tail incomplete.
+     */
     private <T> Future<T> inTime(Future<T> response, Supplier<T> otherwise) {
         Promise<T> first = Promise.promise();
         response.onSuccess(first::tryComplete).onFailure(first::tryFail);

@@ -60,6 +60,8 @@ public final class OverhangingLosses implements PagedRead {
     private final PagedRead read;
     private final Position through;
     private final boolean descending;
+
+    /** True once the losses were added to a page: the first of a falling read, or the last of a rising one. */
     private boolean isReported;
 
     /** The overhanging losses, cut at the end of the range; null until they are looked up. */
@@ -134,6 +136,7 @@ public final class OverhangingLosses implements PagedRead {
         return grow(key, LossIndex.above(through, source.indexes().get(key)), source.watermark());
     }
 
+    /** Extends an index page by page up to the watermark, and caches each step. */
     private Future<LossIndex> grow(Indexes.Key key, LossIndex index, Position watermark) {
         source.indexes().put(key, index);
         return index.through().isBefore(watermark)

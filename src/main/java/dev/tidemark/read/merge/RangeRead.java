@@ -125,6 +125,7 @@ public final class RangeRead implements Reads.Scan {
         }
         return source.open().compose(opened -> {
             StreamSnapshot snapshot = source.snapshot();
+            // The stream has become idle again right after its opening.
             if (opened && !snapshot.isOpen()) {
                 return start(source, request, range);
             }
@@ -138,6 +139,7 @@ public final class RangeRead implements Reads.Scan {
     private static Future<Reads.Scan> scan(
             StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
         Reads.Scan scan = of(source, snapshot, request, range);
+        // Only a rising read from a cursor fails if its next events are gone, and only if it didn't ask to go on.
         boolean minds = range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
         List<Gap> removed = minds ? source.removed(range.after(), range.through()) : List.of();
         return removed.isEmpty()
@@ -178,6 +180,7 @@ public final class RangeRead implements Reads.Scan {
                 .with("cursor", source.cursor(snapshot.tail()).toString());
     }
 
+    /** Fixes the range's end from a snapshot, and builds the read for the request's direction and view. */
     private static RangeRead of(StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
         boolean byTimes = request.fromMs() != null || request.toMs() != null;
         if (byTimes && !snapshot.tail().equals(Position.ZERO) && !hasTimes(source, snapshot)) {

@@ -34,6 +34,8 @@ public final class ReverseRead implements PagedRead {
 
     private boolean started;
     private boolean complete = true;
+
+    /** True once {@link #bottom} has reported the removed events. */
     private boolean bottomDone;
     /**
      * Average size of the last events from the live log. It turns a limit of bytes into a count, which is all that
@@ -90,6 +92,7 @@ public final class ReverseRead implements PagedRead {
         if (page.isFull()) {
             return Future.succeededFuture(page.falling(MergePage.End.MORE, complete));
         }
+        // Above the start, events are read upwards from memory or the live log. From there down, the archive has them.
         Position archived = snapshot.isOpen() ? Position.min(watermark, snapshot.floor()) : watermark;
         Position start = Position.max(after, Position.max(archived, source.removedThrough()));
         if (snapshot.isOpen() && before.previous().isAfter(snapshot.floor())) {
@@ -115,6 +118,7 @@ public final class ReverseRead implements PagedRead {
             if (started) {
                 return unreachable(page);
             }
+            // Redis is unreachable from the outset. Read what the archive has, as an incomplete result.
             complete = false;
             before = Position.min(before, source.watermark().next());
             return fill(page);
@@ -179,8 +183,9 @@ public final class ReverseRead implements PagedRead {
         });
     }
 
+    /** Reads upwards from {@code start} to the part that was already returned, and adds those events in reverse. */
     private Future<MergePage> readUp(PageBuilder page, Position start) {
-        MergeRead up = new MergeRead(source, ReaderPosition.at(start), false, before.previous());
+        MergeRead up = new MergeRead(source, ReaderPosition.at(start), /* fromEarliest= */ false, before.previous());
         long bytesMax = 2 * Math.min(Math.max(page.bytesRoom(), LiveLogRead.EVENT_BYTES_GUESSED), Integer.MAX_VALUE);
         return up.next(Integer.MAX_VALUE, bytesMax).compose(found -> {
             if (found.end() == MergePage.End.MORE && Slice.jsonBytes(found.events()) >= bytesMax) {

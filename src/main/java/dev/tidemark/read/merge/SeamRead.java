@@ -65,7 +65,8 @@ public final class SeamRead {
         StreamSnapshot snapshot = source.snapshot();
         ArchiveReader archive = source.archive();
         Position watermark = archive.watermark();
-        // Every event above W is live. The first entry id from Redis isn't enough, because a late event's entry id is
+        // Every event above the watermark is live. The first entry id from Redis isn't enough, because a late event's
+        // entry id is
         // above its id.
         Position first = first(snapshot, live == null ? Position.ZERO : watermark);
         if (live != null && !live.first().equals(Position.ZERO)) {
@@ -150,8 +151,8 @@ public final class SeamRead {
     }
 
     /**
-     * Age of the oldest event above W, by the stream clock. If memory doesn't hold that event, this is the greatest age
-     * that is possible by W and the start of the live log.
+     * Age of the oldest event above the watermark W, by the stream clock. If memory doesn't hold that event, this is
+     * the greatest age that is possible by W and the start of the live log.
      */
     private long lagMs(StreamSnapshot snapshot, Position watermark, Position firstLive) {
         if (!snapshot.isOpen() || !snapshot.tail().isAfter(watermark)) {

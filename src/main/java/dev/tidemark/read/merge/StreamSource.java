@@ -57,6 +57,8 @@ public class StreamSource {
     private final Workers farWorkers;
 
     private @Nullable ReadMetrics metrics;
+
+    /** The filter that reads of the archive apply; null if there is none. */
     private @Nullable Sieve sieve;
     private @Nullable StripeTails keepers;
     private @Nullable LiveTail liveTail;
@@ -201,7 +203,7 @@ public class StreamSource {
         return catchingUp;
     }
 
-    /** Counts events that the reader gets from {@code place} in the metrics. */
+    /** Counts events that the reader gets from {@code origin} in the metrics. */
     void countRead(Origin origin, int events) {
         ReadMetrics counted = metrics;
         if (counted == null || events == 0) {
@@ -230,7 +232,9 @@ public class StreamSource {
         return stream.id().generation();
     }
 
-    /** The position up to which the archive is read: W, or a lower one while lost files are folded again. */
+    /**
+     * The position up to which the archive is read: the watermark W, or a lower one while lost files are folded again.
+     */
     public Position watermark() {
         return archive.readableThrough();
     }
@@ -420,9 +424,16 @@ public class StreamSource {
         return page(archive.isRemote(after), memory.eventsBytes(LossIndex.PAGE_EVENTS, LossIndex.PAGE_BYTES), read);
     }
 
+    /**
+     * Reads a page of the archive through the queue that limits the memory of such reads: one for the tier, one for the
+     * disk, and one for reads with a filter.
+     *
+     * @param far true if the read goes to the tier
+     * @param bytes the memory that the page may need
+     */
     private <T> Future<T> page(boolean far, long bytes, Callable<T> read) {
         if (far && farWorkers.onlyWaits()) {
-            return on(true, read);
+            return on(/* far= */ true, read);
         }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
         return lane.read(
@@ -466,7 +477,7 @@ public class StreamSource {
 
     /** Runs blocking work on the archive. Failures of the archive become a {@link Problem}. */
     public <T> Future<T> onWorker(Callable<T> blocking) {
-        return on(false, blocking);
+        return on(/* far= */ false, blocking);
     }
 
     private <T> Future<T> on(boolean far, Callable<T> blocking) {

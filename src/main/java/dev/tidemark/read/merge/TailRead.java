@@ -43,7 +43,7 @@ public final class TailRead {
         }
         StreamSnapshot snapshot = source.snapshot();
         if (snapshot.isOpen()) {
-            return toTail(source, snapshot, inMemory(source, snapshot, n, view), n, bytesMax, true);
+            return toTail(source, snapshot, inMemory(source, snapshot, n, view), n, bytesMax, /* complete= */ true);
         }
         return source.open()
                 .compose(opened -> opened ? read(source, n, view, bytesMax) : archived(source, n, bytesMax));
@@ -77,7 +77,7 @@ public final class TailRead {
     /**
      * Builds the tail from the events in memory, and reads older ones if these aren't enough.
      *
-     * @param complete false if the cut may already lack events
+     * @param complete false if {@code inMemory} may already lack events
      */
     static Future<TailAnswer> toTail(
             StreamSource source, StreamSnapshot snapshot, InMemory inMemory, int n, long bytesMax, boolean complete) {
@@ -112,6 +112,7 @@ public final class TailRead {
                         bytesMax));
     }
 
+    /** Adds the events below memory: from the live log if that shortcut applies, and otherwise by a falling read. */
     private static Future<WithOlder> below(
             StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         return source.liveTail(before.previous(), wanted).compose(older -> {
@@ -130,7 +131,7 @@ public final class TailRead {
         });
     }
 
-    /** True if the stream has no older events than those in the cut. */
+    /** True if the stream has no older events than those in {@code inMemory}. */
     private static boolean holdsAll(StreamSource source, InMemory inMemory) {
         return !inMemory.floor.isAfter(source.horizon())
                 || (!inMemory.settled.isEmpty()
@@ -152,6 +153,7 @@ public final class TailRead {
     /** The newest events, including those found below memory. */
     record WithOlder(List<Slice> events, boolean complete) {}
 
+    /** Puts up to {@code wanted} older events from a falling read before the {@code newer} ones. */
     static Future<WithOlder> further(
             StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {
@@ -190,6 +192,7 @@ public final class TailRead {
                 && (problem.kind() == Problem.Kind.UNAVAILABLE || problem.kind() == Problem.Kind.DAMAGED);
     }
 
+    /** Builds the result: applies erasures, and drops the oldest events if they exceed {@code bytesMax}. */
     static TailAnswer fitted(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
         // A tail begins after the events that have expired, and so needs no gap for them.
         List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
