@@ -64,11 +64,11 @@ public final class ClusterIdentity {
     /**
      * Checks that a node may use this tier, without writing anything.
      *
-     * @param moves true if the cluster moves to another Redis: the operator has confirmed, with {@code --take-prefix},
+     * @param replacesRedis true if the cluster moves to another Redis: the operator has confirmed, with {@code --take-prefix},
      *     that this empty Redis replaces the old one
      * @throws IllegalStateException naming the setting that doesn't fit
      */
-    public ClusterIdentity(ObjectStore store, Claim node, boolean moves) throws IOException {
+    public ClusterIdentity(ObjectStore store, Claim node, boolean replacesRedis) throws IOException {
         this.store = store;
         this.node = node;
         InitMarker marker = readAgainIfChanged();
@@ -87,7 +87,7 @@ public final class ClusterIdentity {
                                     ? "; a restored or copied tier needs an empty Redis, or another redis.prefix"
                                     : "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted"));
         }
-        claims.values().forEach(claim -> check(claim, moves));
+        claims.values().forEach(claim -> check(claim, replacesRedis));
         if (claims.isEmpty() && marker != null) {
             marker.admit(node.name, node.shards);
         } else if (claims.isEmpty() && !TierContents.claims(store).isEmpty()) {
@@ -136,13 +136,13 @@ public final class ClusterIdentity {
      * Refuses this node if a stored claim has other settings, or if the node's Redis is unknown and no move was
      * confirmed.
      */
-    private void check(Claim claim, boolean moves) {
+    private void check(Claim claim, boolean replacesRedis) {
         String owned = "the tier belongs to the cluster '" + claim.name + "' with " + claim.shards + " shards on "
                 + claim.redis;
         if (!claim.name.equals(node.name) || claim.shards != node.shards) {
             throw new IllegalStateException(owned + "; use that cluster.name and cluster.shards, or another tier.url");
         }
-        if (id.isEmpty() && !moves) {
+        if (id.isEmpty() && !replacesRedis) {
             throw new IllegalStateException(owned + "; use that redis.url and redis.prefix, or another tier.url."
                     + " If that Redis and its nodes are gone for good, start once with --take-prefix");
         }

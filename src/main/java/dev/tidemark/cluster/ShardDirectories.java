@@ -39,7 +39,7 @@ final class ShardDirectories {
     private final Map<Path, Long> unusedSinceNs = new ConcurrentHashMap<>();
 
     /** Monotonic time of the next search for unused directories. */
-    private volatile long sweepAtNs;
+    private volatile long searchAtNs;
 
     /** @param isUsed says if a server uses a directory of the shard with this number; any thread */
     ShardDirectories(
@@ -49,7 +49,7 @@ final class ShardDirectories {
         this.settings = settings;
         this.isUsed = isUsed;
         clock = machine.clock();
-        sweepAtNs = clock.monotonicNs();
+        searchAtNs = clock.monotonicNs();
         // Only the disk's free space matters here, so the watch gets no archive faults, no Redis and no listener.
         disk = new DiskWatch(
                 data,
@@ -83,12 +83,12 @@ final class ShardDirectories {
     void checkDisk() {
         disk.checkDisks();
         boolean full = !trouble().isEmpty();
-        if (!full && clock.monotonicNs() - sweepAtNs < 0) {
+        if (!full && clock.monotonicNs() - searchAtNs < 0) {
             return;
         }
         long keptNs = keptMs() * 1_000_000;
         long nowNs = clock.monotonicNs();
-        sweepAtNs = nowNs + keptNs / 8;
+        searchAtNs = nowNs + keptNs / 8;
         Map<Path, Long> old = Map.copyOf(unusedSinceNs);
         unusedSinceNs.clear();
         for (int number = 0; number < count; number++) {

@@ -23,13 +23,13 @@ public final class AdoptedStreams implements AdoptedWriter {
     private final Catalog catalog;
 
     /** Stores the state of each adopted key. */
-    private final AdoptedKeyState.Store notes;
+    private final AdoptedKeyState.Store keyStates;
 
-    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store notes) {
+    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store keyStates) {
         this.keepers = keepers;
         this.streams = streams;
         this.catalog = catalog;
-        this.notes = notes;
+        this.keyStates = keyStates;
     }
 
     @Override
@@ -39,8 +39,8 @@ public final class AdoptedStreams implements AdoptedWriter {
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
-                        : notes.keyState(stream)
-                                .map(keyState -> end.with(keyState == null ? copiedNote(stream) : keyState)));
+                        : keyStates.keyState(stream)
+                                .map(keyState -> end.with(keyState == null ? keyStateFromRecord(stream) : keyState)));
     }
 
     /**
@@ -48,7 +48,7 @@ public final class AdoptedStreams implements AdoptedWriter {
      * there is no copy. It is needed after a restore or a take-over, because only the record is in the tier and in
      * backups.
      */
-    private static @Nullable AdoptedKeyState copiedNote(LiveStream stream) {
+    private static @Nullable AdoptedKeyState keyStateFromRecord(LiveStream stream) {
         StreamRecord.KeyEnds ends = ((KeeperStream) stream).entry.record().keyEnds();
         return ends == null ? null : new AdoptedKeyState(ends.began(), ends.lostThrough(), null, true);
     }
@@ -65,7 +65,7 @@ public final class AdoptedStreams implements AdoptedWriter {
 
     @Override
     public Future<Void> storeKeyState(LiveStream stream, AdoptedKeyState keyState) {
-        return notes.keyState(stream, keyState);
+        return keyStates.keyState(stream, keyState);
     }
 
     @Override

@@ -126,7 +126,7 @@ record Ages(JournaledGroups journaled, Group group) {
 
         Future<Long> read() {
             return Pages.next(journaled.source, scan, eventsLeft, bytesLeft).compose(page -> {
-                page.events().forEach(this::note);
+                page.events().forEach(this::scanEvents);
                 if (page.end() && page.complete()) {
                     return Future.succeededFuture(dueMs);
                 }
@@ -143,7 +143,7 @@ record Ages(JournaledGroups journaled, Group group) {
          * Lowers {@link #dueMs} to the earliest due time among these events. No event counts as due before its own
          * time.
          */
-        private void note(Slice events) {
+        private void scanEvents(Slice events) {
             Chunk chunk = events.chunk();
             for (int i = events.from(); i < events.to() && dueMs > reachedMs; i++) {
                 reachedMs = chunk.position(i).ms();

@@ -60,7 +60,7 @@ final class KeySearch implements Search {
 
         /** This and the next two fields start with the room that the group's limits leave, and count down. */
         private int roomToPass = group.roomToPass();
-        private int roomToKeep = group.roomToTrack();
+        private int roomToTrack = group.roomToTrack();
         private int roomForKeys = group.roomForKeys();
         private int eventsWanted;
         private long bytesWanted;
@@ -108,8 +108,8 @@ final class KeySearch implements Search {
                 // would cancel the repeated delivery.
                 return again.state.state() != State.HELD;
             }
-            roomToKeep -= group.dead.containsKey(id) ? 0 : 1;
-            return roomToPass >= 0 && roomToKeep >= 0;
+            roomToTrack -= group.dead.containsKey(id) ? 0 : 1;
+            return roomToPass >= 0 && roomToTrack >= 0;
         }
     }
 }

@@ -71,14 +71,14 @@ final class KeyTexts {
                         room -> Fetch.quietly(journaled, ids.subList(0, Math.min(IDS_AT_ONCE, ids.size())), room))
                 .onFailure(unreachable -> end())
                 .onSuccess(found -> {
-                    found.events.forEach((id, event) -> note(id, event.chunk(), event.from()));
+                    found.events.forEach((id, event) -> recordKey(id, event.chunk(), event.from()));
                     List<Position> rest = ids.subList(found.events.size() + found.gone.size(), ids.size());
                     journaled.ports.loop().postSlice(() -> read(rest));
                 });
     }
 
     /** Records the text of an event's key, if it has one. */
-    private void note(Position id, Chunk chunk, int index) {
+    private void recordKey(Position id, Chunk chunk, int index) {
         String type = chunk.type(index);
         int start = chunk.payloadStart(index);
         int length = chunk.payloadLength(index);

@@ -50,7 +50,7 @@ public final class ShardGroups implements Groups {
     private final GroupStore store;
 
     /** The services of each event loop. A hash of a stream's name selects the loop that owns its groups. */
-    private final List<GroupPorts> lanes;
+    private final List<GroupPorts> portsByLoop;
     private final CallerContext callers;
     private final Warnings warnings;
     private final PendingPreload preload;
@@ -69,27 +69,27 @@ public final class ShardGroups implements Groups {
 
     private volatile boolean stopped;
 
-    /** @param counts the unfinished {@link PendingPreload}s of all shards of the process; this shard adds its own */
+    /** @param preloads the unfinished {@link PendingPreload}s of all shards of the process; this shard adds its own */
     public ShardGroups(
             GroupStore store,
             List<EventLoop> loops,
             CallerContext callers,
             Clock clock,
             ClientMemory memory,
-            Set<Supplier<Future<Void>>> counts) {
+            Set<Supplier<Future<Void>>> preloads) {
         this.store = store;
         this.callers = callers;
         warnings = new Warnings(clock);
         unloaded = new UnloadedGroups(clock);
-        lanes = loops.stream()
+        portsByLoop = loops.stream()
                 .map(loop -> new GroupPorts(loop, clock, memory, warnings))
                 .toList();
         // The preload lists a stream's groups only to load them, and needs no result.
         preload = new PendingPreload(
-                counts,
+                preloads,
                 store::withJournals,
                 stream -> listWithoutUse(stream, groups -> Future.succeededFuture(List.of())),
-                lanes.get(0));
+                portsByLoop.get(0));
     }
 
     // ---- for the shard
@@ -108,7 +108,7 @@ public final class ShardGroups implements Groups {
     public void changed(StreamName stream) {
         unloaded.remove(stream);
         if (loaded.containsKey(stream)) {
-            lane(stream).loop().post(() -> dropIfOutdated(stream));
+            portsOf(stream).loop().post(() -> dropIfOutdated(stream));
         }
     }
 
@@ -116,7 +116,7 @@ public final class ShardGroups implements Groups {
     public void unloadIdle() {
         loaded.keySet().stream()
                 .filter(store::isIdle)
-                .forEach(stream -> lane(stream).loop().post(() -> unloadIdle(stream)));
+                .forEach(stream -> portsOf(stream).loop().post(() -> unloadIdle(stream)));
     }
 
     private void unloadIdle(StreamName stream) {
@@ -148,8 +148,8 @@ public final class ShardGroups implements Groups {
 
     // ---- loading
 
-    private GroupPorts lane(StreamName stream) {
-        return lanes.get(Math.floorMod(stream.value().hashCode() >>> 4, lanes.size()));
+    private GroupPorts portsOf(StreamName stream) {
+        return portsByLoop.get(Math.floorMod(stream.value().hashCode() >>> 4, portsByLoop.size()));
     }
 
     /** Drops a stream's loaded groups if the shard has stopped, or if the stream or its journal was deleted. */
@@ -174,7 +174,7 @@ public final class ShardGroups implements Groups {
     /** Runs a client's step on the stream's event loop. Steps of one caller keep their order. */
     private <T> Future<T> onLoop(StreamName stream, Function<GroupStream, Future<T>> step) {
         Promise<T> result = callers.promise();
-        lane(stream)
+        portsOf(stream)
                 .loop()
                 .post(() -> use(stream)
                         .onComplete(decided -> run(stream, step)
@@ -215,7 +215,7 @@ public final class ShardGroups implements Groups {
         }
         Promise<Void> decided = Promise.promise();
         expiries.put(stream, decided.future());
-        used.onComplete(ended -> lane(stream).loop().post(() -> {
+        used.onComplete(ended -> portsOf(stream).loop().post(() -> {
             expiries.remove(stream);
             decided.complete();
         }));
@@ -252,7 +252,7 @@ public final class ShardGroups implements Groups {
         Promise<StreamGroups> load = Promise.promise();
         loaded.put(stream, load.future());
         unloaded.remove(stream);
-        GroupPorts ports = lane(stream);
+        GroupPorts ports = portsOf(stream);
         Consumer<Problem> failed = why -> {
             loaded.remove(stream, load.future());
             load.future().result().close(why);
@@ -302,7 +302,7 @@ public final class ShardGroups implements Groups {
     private Future<List<GroupInfo>> listWithoutUse(
             StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         Promise<List<GroupInfo>> result = callers.promise();
-        lane(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
+        portsOf(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
         return result.future();
     }
 
@@ -314,7 +314,7 @@ public final class ShardGroups implements Groups {
 
     /** Runs a call that delivers up to {@code events} events. Their memory stays reserved until the caller has them. */
     private <T> Future<T> callWithLease(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
-        Lease handed = lane(group.stream()).memory().lease(MemoryUse.TAKES);
+        Lease handed = portsOf(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
             // The process's cap on pending events must also count groups that aren't loaded yet. After a wait for them,
             // look the groups up again.

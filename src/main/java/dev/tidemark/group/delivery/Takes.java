@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * {@link ReadAhead}. In a group with {@code order_key} or {@code due_at}, a {@link Search} first makes new events
  * pending, so takes get only due ones. A take has <i>news</i> if there is an event or a gap to respond with.
  *
- * <p>{@link #serve(Waiting)} makes the decision. Whenever it lacks data, it starts a read, and runs again from the top
+ * <p>{@link #serve(QueuedTake)} makes the decision. Whenever it lacks data, it starts a read, and runs again from the top
  * after that read.
  */
 final class Takes {
@@ -56,7 +56,7 @@ final class Takes {
     private static final int WAITING_BYTES = 1 << 10;
 
     /** A take that has no response yet. */
-    private static final class Waiting {
+    private static final class QueuedTake {
         final Take take;
 
         /** Counts the memory of the response's events until the caller has them. */
@@ -78,7 +78,7 @@ final class Takes {
         boolean hasSoughtErased;
         Runnable cancelTimer = () -> {};
 
-        Waiting(Take take, Lease handed, long endCheck, long reads) {
+        QueuedTake(Take take, Lease handed, long endCheck, long reads) {
             this.handed = handed;
             this.take = take;
             this.endCheck = endCheck;
@@ -86,7 +86,7 @@ final class Takes {
         }
 
         /** True if the take asked to wait for events, and its time isn't over. */
-        boolean waits() {
+        boolean hasTimeLeft() {
             return take.waitMs() > 0 && !overdue;
         }
     }
@@ -109,7 +109,7 @@ final class Takes {
     private final EventLoop loop;
 
     /** The waiting takes by ticket, oldest first. */
-    private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
+    private final Map<Long, QueuedTake> queued = new LinkedHashMap<>();
 
     /**
      * A counter that rises whenever the stream may have grown, as after a new take or an append. The read-ahead records
@@ -124,10 +124,10 @@ final class Takes {
     private boolean reading;
 
     /** True until a read has completed synchronously in the current call of {@link #serve()}; see {@link #read}. */
-    private boolean mayGoOn;
+    private boolean mayContinueInline;
 
     /** The buffer of new events; null if it was dropped. The next take then builds one at the group's position. */
-    private @Nullable ReadAhead feed;
+    private @Nullable ReadAhead readAhead;
 
     /** The due events that the last fetch has read, by id. */
     private Map<Position, Slice> fetched = Map.of();
@@ -136,8 +136,8 @@ final class Takes {
     /** Null unless the group has {@code order_key} or {@code due_at}. */
     private final @Nullable Search search;
 
-    /** The memory lease for {@link #feed}, {@link #fetched} and {@link #eventCache}. */
-    private final Lease readAhead;
+    /** The memory lease for {@link #readAhead}, {@link #fetched} and {@link #eventCache}. */
+    private final Lease bufferLease;
 
     private final ClientMemory memory;
 
@@ -169,7 +169,7 @@ final class Takes {
     private @Nullable Runnable unfollow;
 
     /** Set by any thread when the stream advances, so that one task is posted for many calls. */
-    private final AtomicBoolean woken = new AtomicBoolean();
+    private final AtomicBoolean isWakePosted = new AtomicBoolean();
 
     Takes(JournaledGroups journaled, Group group, PendingActions actions, GroupReporter reporter) {
         this.reporter = reporter;
@@ -179,7 +179,7 @@ final class Takes {
         this.actions = actions;
         loop = journaled.ports.loop();
         memory = journaled.ports.memory();
-        readAhead = memory.lease(MemoryUse.READ_AHEAD);
+        bufferLease = memory.lease(MemoryUse.READ_AHEAD);
         positionStoredMs = journaled.ports.nowMs();
         eventCache = new WaitingEventCache(group, memory);
         search = group.settings.dueAt() != null
@@ -199,7 +199,7 @@ final class Takes {
         actions.admit(take.consumer());
         // A known ticket marks a repeated take, whose first response the client never got. Undo that first take.
         if (actions.touchConsumer(take.consumer()).hasTicket(take.ticket())
-                || waiting.containsKey(take.ticket())
+                || queued.containsKey(take.ticket())
                 || reportedGaps.has(take.ticket())) {
             withdraw(take.consumer(), take.ticket());
         }
@@ -209,21 +209,21 @@ final class Takes {
         if (take.waitMs() > 0 && unfollow == null) {
             unfollow = journaled.source.follow(this::advanced);
         }
-        woken.set(false);
-        Waiting next = new Waiting(take.withoutAck(), handed, ++endCheck, reads);
-        waiting.put(take.ticket(), next);
+        isWakePosted.set(false);
+        QueuedTake next = new QueuedTake(take.withoutAck(), handed, ++endCheck, reads);
+        queued.put(take.ticket(), next);
         serve();
         // The take is still in the queue, so it needs memory and a timer. A take without a wait gets a timer too, which
         // bounds a long search.
-        if (waiting.get(take.ticket()) == next) {
-            Lease place = memory.lease(MemoryUse.WAITING_TAKES);
-            if (!place.tryHold(WAITING_BYTES)) {
-                waiting.remove(take.ticket());
+        if (queued.get(take.ticket()) == next) {
+            Lease queueLease = memory.lease(MemoryUse.WAITING_TAKES);
+            if (!queueLease.tryHold(WAITING_BYTES)) {
+                queued.remove(take.ticket());
                 fail(next, memory.refusal(MemoryUse.WAITING_TAKES));
                 return next.response.future();
             }
-            next.response.future().onComplete(ended -> place.release());
-            next.cancelTimer = loop.schedule(next.waits() ? take.waitMs() : GroupLimits.WAIT_MS_MAX, () -> {
+            next.response.future().onComplete(ended -> queueLease.release());
+            next.cancelTimer = loop.schedule(next.hasTimeLeft() ? take.waitMs() : GroupLimits.WAIT_MS_MAX, () -> {
                 next.overdue = true;
                 serve();
             });
@@ -233,9 +233,9 @@ final class Takes {
 
     /** See {@code Groups.withdraw}. */
     void withdraw(String consumer, long ticket) {
-        Waiting left = waiting.remove(ticket);
+        QueuedTake left = queued.remove(ticket);
         if (left != null) {
-            respond(left, handout(left), /* more= */ false);
+            respond(left, responseBuilder(left), /* more= */ false);
         }
         actions.withdraw(consumer, ticket);
         unreportedGaps.addAll(0, reportedGaps.withdraw(ticket));
@@ -243,7 +243,7 @@ final class Takes {
 
     /** Ends the waiting takes of a consumer. */
     void end(String consumer) {
-        for (Waiting next : List.copyOf(waiting.values())) {
+        for (QueuedTake next : List.copyOf(queued.values())) {
             if (next.take.consumer().equals(consumer)) {
                 withdraw(consumer, next.take.ticket());
             }
@@ -252,7 +252,7 @@ final class Takes {
 
     /** The position up to which there is nothing to deliver. */
     Position skippedThrough() {
-        Position skippable = feed == null ? null : feed.skippable();
+        Position skippable = readAhead == null ? null : readAhead.skippable();
         return skippable == null ? group.position : skippable;
     }
 
@@ -263,23 +263,23 @@ final class Takes {
     }
 
     void close(Problem why) {
-        List<Waiting> all = List.copyOf(waiting.values());
-        waiting.clear();
+        List<QueuedTake> all = List.copyOf(queued.values());
+        queued.clear();
         all.forEach(each -> fail(each, why));
         cancelAlarm.run();
         releaseStream();
     }
 
     private void dropPages() {
-        feed = null;
+        readAhead = null;
         fetched = Map.of();
         eventCache.clear();
-        readAhead.release();
+        bufferLease.release();
     }
 
     /** Sets the memory lease to the heap of all buffered events. */
     private void countPages() {
-        readAhead.hold((feed == null ? 0 : feed.keptBytes())
+        bufferLease.hold((readAhead == null ? 0 : readAhead.keptBytes())
                 + eventCache.detach()
                 + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
     }
@@ -291,7 +291,7 @@ final class Takes {
     private void offerPages() {
         countPages();
         if (!reading) {
-            readAhead.offer(() -> loop.post(() -> {
+            bufferLease.offer(() -> loop.post(() -> {
                 if (!reading) {
                     dropPages();
                 }
@@ -309,14 +309,14 @@ final class Takes {
     }
 
     /**
-     * Called on any thread when the stream may have new events. Without takes, {@link #woken} stays set until the next
+     * Called on any thread when the stream may have new events. Without takes, {@link #isWakePosted} stays set until the next
      * one.
      */
     private void advanced() {
-        if (!woken.get() && woken.compareAndSet(false, true)) {
+        if (!isWakePosted.get() && isWakePosted.compareAndSet(false, true)) {
             loop.post(() -> {
-                if (!waiting.isEmpty()) {
-                    woken.set(false);
+                if (!queued.isEmpty()) {
+                    isWakePosted.set(false);
                     endCheck++;
                     serve();
                 }
@@ -328,7 +328,7 @@ final class Takes {
 
     /** Serves all takes that can be served. Called after each change that may unblock one. */
     void serve() {
-        if (reading || waiting.isEmpty() || !journaled.has(group)) {
+        if (reading || queued.isEmpty() || !journaled.has(group)) {
             return;
         }
         // Buffered pages may have payloads that were erased since they were read.
@@ -338,9 +338,9 @@ final class Takes {
         }
         actions.expire();
         usedMs = journaled.ports.nowMs();
-        mayGoOn = true;
-        for (Iterator<Waiting> all = waiting.values().iterator(); all.hasNext() && !reading; ) {
-            Waiting next = all.next();
+        mayContinueInline = true;
+        for (Iterator<QueuedTake> all = queued.values().iterator(); all.hasNext() && !reading; ) {
+            QueuedTake next = all.next();
             Outcome outcome = Outcome.AGAIN;
             while (outcome == Outcome.AGAIN) {
                 outcome = serve(next);
@@ -357,7 +357,7 @@ final class Takes {
     /**
      * Makes one attempt to serve a take: responds, fails it, starts a read that it needs, or leaves it in the queue.
      */
-    private Outcome serve(Waiting next) {
+    private Outcome serve(QueuedTake next) {
         if (group.settings.paused()) {
             return nothing(next, null);
         }
@@ -378,13 +378,13 @@ final class Takes {
         }
         if (group.outdatesFeed) {
             group.outdatesFeed = false;
-            feed = null;
+            readAhead = null;
         }
         // Find out what the take could get now. A search passes buffered events, and reports if it wants another page.
-        ReadAhead ahead = feed == null ? new ReadAhead(journaled.source, group) : feed;
-        feed = ahead;
+        ReadAhead ahead = readAhead == null ? new ReadAhead(journaled.source, group) : readAhead;
+        readAhead = ahead;
         ahead.admitDue(journaled.ports.clock().wallMs());
-        boolean seeks = search != null && search.advance(ahead, take, unreportedGaps);
+        boolean searchWantsPage = search != null && search.advance(ahead, take, unreportedGaps);
         Offer offer = Offer.of(group, take);
         // Due events go first. The group has only their ids, so their payloads may have to be read.
         if (take.max() > 0 && needsFetch(next, offer, unreachable)) {
@@ -395,10 +395,10 @@ final class Takes {
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
         // With a search, buffered events are no news until they are due. A gap is news for a take with max 0, whose
         // search passes no gaps.
-        boolean feedHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
-        boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && feedHasNews);
+        boolean bufferHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
+        boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && bufferHasNews);
         // Read another page of new events, if the take can use it.
-        if (room > 0 && (search == null || seeks) && unreachable == null && needsPage(next, ahead, room, hasNews)) {
+        if (room > 0 && (search == null || searchWantsPage) && unreachable == null && needsPage(next, ahead, room, hasNews)) {
             storeFilterPosition(next, ahead, STORE_POSITION_MS);
             long asked = endCheck;
             return read(take, page -> ahead.read(asked));
@@ -414,18 +414,18 @@ final class Takes {
         // that can make room in a full group.
         if (!hasNews
                 && unreachable == null
-                && (next.waits() || (erased.isFull() && !next.overdue))
+                && (next.hasTimeLeft() || (erased.isFull() && !next.overdue))
                 && erased.hasWork()) {
             return read(take, erased::step);
         }
         // Wait, or respond without events. Store the position at once if the take ends now, or if the stream has a
         // finish, which the group may just have reached. A failed read matters only if there was room for new events.
         if (!hasNews) {
-            storeFilterPosition(next, ahead, next.waits() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
+            storeFilterPosition(next, ahead, next.hasTimeLeft() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
             return nothing(next, room > 0 ? unreachable : null);
         }
         // Deliver. New events follow only if all due ones fit, so that they overtake none.
-        TakeResponseBuilder builder = handout(next);
+        TakeResponseBuilder builder = responseBuilder(next);
         if (take.max() > 0) {
             if (builder.deliverDue(offer, id -> fetched.containsKey(id) ? fetched.get(id) : eventCache.remove(id))) {
                 // A search has passed its events already. With a room of 0, the position only moves past filtered
@@ -444,7 +444,7 @@ final class Takes {
      * True if due events must be read from the stream first. The first due event is always needed. With keys or due
      * times, any of them may lack a cached copy, so each take tries once to read them all.
      */
-    private boolean needsFetch(Waiting next, Offer offer, @Nullable Throwable unreachable) {
+    private boolean needsFetch(QueuedTake next, Offer offer, @Nullable Throwable unreachable) {
         int needed = search == null || next.hasFetched || unreachable != null ? 1 : Integer.MAX_VALUE;
         for (int i = 0; i < Math.min(needed, offer.due().size()); i++) {
             Position id = offer.due().get(i).id;
@@ -459,7 +459,7 @@ final class Takes {
      * True if the take needs another page. A take gets everything that the stream had when the take arrived, up to its
      * limits. It ends sooner only in a long search for deliverable events, or while memory is short.
      */
-    private boolean needsPage(Waiting next, ReadAhead ahead, int room, boolean hasNews) {
+    private boolean needsPage(QueuedTake next, ReadAhead ahead, int room, boolean hasNews) {
         // Enough is buffered, or memory is short and the take has something to respond with.
         if (ahead.suffices(room, next.take.bytesMax(), group.settings.stopsAtGap())
                 || (hasNews && !memory.hasSpare())) {
@@ -474,15 +474,15 @@ final class Takes {
         }
         // Read to the end that the stream had at the take's arrival. A take that waits with nothing must also see the
         // appends since then.
-        return ahead.endCheckDone < (hasNews || !next.waits() ? next.endCheck : endCheck);
+        return ahead.endCheckDone < (hasNews || !next.hasTimeLeft() ? next.endCheck : endCheck);
     }
 
     /** Stores the position that a filter has reached without a match, unless it was stored within {@code pauseMs}. */
-    private void storeFilterPosition(Waiting next, ReadAhead ahead, long pauseMs) {
+    private void storeFilterPosition(QueuedTake next, ReadAhead ahead, long pauseMs) {
         if (ahead.skippable() != null && usedMs - positionStoredMs >= pauseMs) {
             positionStoredMs = usedMs;
             // With a room of 0, this delivers nothing. It only moves the group's position past the filtered events.
-            handout(next).deliverNew(ahead, 0);
+            responseBuilder(next).deliverNew(ahead, 0);
         }
     }
 
@@ -491,24 +491,24 @@ final class Takes {
      *
      * @param unreachable the failure of a read that the take needed; null if there was none
      */
-    private Outcome nothing(Waiting next, @Nullable Throwable unreachable) {
+    private Outcome nothing(QueuedTake next, @Nullable Throwable unreachable) {
         String full = BlockageWarnings.fullness(journaled, group);
         if (!full.isEmpty()) {
             journaled.ports.warnings().renew(journaled.id(group), full);
         }
-        boolean passing =
+        boolean isTemporary =
                 unreachable instanceof Problem problem && problem.kind().retryable();
         // Keep waiting, unless the failure is permanent, or the group is done with a finished stream and the client can
         // be told so.
-        if (next.waits()
-                && (unreachable == null || passing)
+        if (next.hasTimeLeft()
+                && (unreachable == null || isTemporary)
                 && (next.take.waitsOn() || !group.hasFinished(journaled.source))) {
             return Outcome.WAITS;
         }
         if (unreachable != null) {
             fail(next, unreachable);
         } else {
-            respond(next, handout(next), group.settings.filter() != null && next.overdue && isSearching(next));
+            respond(next, responseBuilder(next), group.settings.filter() != null && next.overdue && isSearching(next));
         }
         return Outcome.ANSWERED;
     }
@@ -517,10 +517,10 @@ final class Takes {
      * True if the take ends before its reads have reached the stream's end, so that the next take may find a match at
      * once.
      */
-    private boolean isSearching(Waiting next) {
-        return feed != null
-                && !feed.hasNotYetDue()
-                && feed.endCheckDone < next.endCheck
+    private boolean isSearching(QueuedTake next) {
+        return readAhead != null
+                && !readAhead.hasNotYetDue()
+                && readAhead.endCheckDone < next.endCheck
                 && Offer.of(group, next.take).room() > 0;
     }
 
@@ -529,11 +529,11 @@ final class Takes {
      *
      * @param hasEvents true if some events inside the gap have survived
      */
-    private Outcome stop(Waiting next, Gap gap, boolean hasEvents) {
+    private Outcome stop(QueuedTake next, Gap gap, boolean hasEvents) {
         Generation generation = journaled.source.id().generation();
         // In a collection, the gap may stand for a notice: an event that says that one of the copied streams lacks
         // events.
-        String notice = feed == null ? null : feed.noticeAhead();
+        String notice = readAhead == null ? null : readAhead.noticeAhead();
         if (notice != null) {
             fail(
                     next,
@@ -554,12 +554,12 @@ final class Takes {
         return Outcome.ANSWERED;
     }
 
-    private TakeResponseBuilder handout(Waiting next) {
+    private TakeResponseBuilder responseBuilder(QueuedTake next) {
         return new TakeResponseBuilder(
                 group, actions, next.take, journaled.ports.clock().wallMs());
     }
 
-    private void respond(Waiting next, TakeResponseBuilder builder, boolean more) {
+    private void respond(QueuedTake next, TakeResponseBuilder builder, boolean more) {
         next.cancelTimer.run();
         Taken taken = builder.build(journaled.source, more);
         next.handed.hold(Pinned.bytes(taken.events()));
@@ -568,7 +568,7 @@ final class Takes {
     }
 
     /** Fails a take, after its acknowledgements are stored. */
-    private void fail(Waiting next, Throwable why) {
+    private void fail(QueuedTake next, Throwable why) {
         next.cancelTimer.run();
         journaled.journal.stored().onComplete(stored -> next.response.fail(why), next.response::fail);
     }
@@ -619,19 +619,19 @@ final class Takes {
         reads++;
         countPages();
         // A prefetching take, from a socket, waits for memory without a time limit, as a subscription does.
-        Future<Void> noted = journaled
-                .withPage(readAhead.bytes(), take.mode() == Take.Mode.AHEAD, read)
+        Future<Void> finished = journaled
+                .withPage(bufferLease.bytes(), take.mode() == Take.Mode.AHEAD, read)
                 .andThen(done -> {
                     countPages();
                     failure = done.cause();
                     failedEndCheck = asked;
                 });
-        if (noted.isComplete() && mayGoOn) {
-            mayGoOn = false;
+        if (finished.isComplete() && mayContinueInline) {
+            mayContinueInline = false;
             return Outcome.AGAIN;
         }
         reading = true;
-        noted.onComplete(done -> loop.postSlice(() -> {
+        finished.onComplete(done -> loop.postSlice(() -> {
             reading = false;
             // Takes that came during a failed read share its failure.
             failedEndCheck = done.failed() ? endCheck : failedEndCheck;
@@ -649,11 +649,11 @@ final class Takes {
      */
     private void setAlarm() {
         long nowMs = journaled.ports.nowMs();
-        long atMs = waiting.isEmpty()
+        long atMs = queued.isEmpty()
                 ? usedMs + IDLE_MS
                 : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
-        if (!waiting.isEmpty() && feed != null && feed.hasNotYetDue()) {
-            atMs = Math.min(atMs, nowMs + feed.dueMs() - journaled.ports.clock().wallMs());
+        if (!queued.isEmpty() && readAhead != null && readAhead.hasNotYetDue()) {
+            atMs = Math.min(atMs, nowMs + readAhead.dueMs() - journaled.ports.clock().wallMs());
         }
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
         if (atMs < alarmMs) {
@@ -671,7 +671,7 @@ final class Takes {
         if (failure != null) {
             return nowMs + RETRY_MS;
         }
-        return feed != null && feed.skippable() != null
+        return readAhead != null && readAhead.skippable() != null
                 ? Math.max(nowMs, positionStoredMs) + STORE_POSITION_MS
                 : nowMs + GroupLimits.WAIT_MS_MAX;
     }
@@ -681,7 +681,7 @@ final class Takes {
         if (!journaled.has(group)) {
             return;
         }
-        if (waiting.isEmpty() && !reading && journaled.ports.nowMs() - usedMs >= IDLE_MS) {
+        if (queued.isEmpty() && !reading && journaled.ports.nowMs() - usedMs >= IDLE_MS) {
             releaseStream();
             return;
         }

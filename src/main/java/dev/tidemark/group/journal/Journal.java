@@ -220,7 +220,7 @@ public final class Journal {
     private void appended(List<JournalRecord> records, List<byte[]> texts, List<Position> ids) {
         for (int i = 0; i < records.size(); i++) {
             end = ids.get(i);
-            note(records.get(i).part(), texts.get(i).length);
+            countStored(records.get(i).part(), texts.get(i).length);
         }
         prune();
         long through = unsent.isEmpty() ? round : round - 1;
@@ -234,7 +234,7 @@ public final class Journal {
     }
 
     /** Counts a record that was just stored. The last part of a snapshot makes that snapshot the newest. */
-    private void note(JournalRecord.@Nullable Part part, int bytes) {
+    private void countStored(JournalRecord.@Nullable Part part, int bytes) {
         if (part == null) {
             bytesSince += bytes;
             return;

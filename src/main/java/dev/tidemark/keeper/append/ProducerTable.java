@@ -142,17 +142,17 @@ final class ProducerTable {
             }
             return false;
         }
-        PendingRequests turn = requestsByProducer.get(writer(append));
-        return (turn == null || turn.isOver()) ? decide(append, nowMs) : admitAfterPending(turn, append, nowMs);
+        PendingRequests requestsOfWriter = requestsByProducer.get(writer(append));
+        return (requestsOfWriter == null || requestsOfWriter.isOver()) ? decide(append, nowMs) : admitAfterPending(requestsOfWriter, append, nowMs);
     }
 
     /**
      * Decides on an append while other requests of its writer are in progress or waiting. True if the append should be
      * sent now.
      */
-    private boolean admitAfterPending(PendingRequests turn, PendingAppend append, long nowMs) {
+    private boolean admitAfterPending(PendingRequests requestsOfWriter, PendingAppend append, long nowMs) {
         Producer producer = request(append).producer();
-        Producer tail = turn.last();
+        Producer tail = requestsOfWriter.last();
         // Refuse an old epoch, a new epoch that doesn't begin at 0, and a number that skips one.
         if (producer.epoch() < tail.epoch()) {
             append.fail(Refusals.fenced(producer, tail.epoch()));
@@ -160,15 +160,15 @@ final class ProducerTable {
             append.fail(Refusals.gap(producer, 0));
         } else if (producer.epoch() == tail.epoch() && producer.seq() > tail.seq() + 1) {
             append.fail(Refusals.gap(producer, tail.seq() + 1));
-        } else if (isBelow(producer, turn.first()) && history.find(producer, nowMs) != null) {
+        } else if (isBelow(producer, requestsOfWriter.first()) && history.find(producer, nowMs) != null) {
             // The response to an older request doesn't depend on the writer's pending ones.
             return decide(append, nowMs);
         } else if (mayWait(append)) {
-            int at = turn.waiting.size();
-            while (at > 0 && isBelow(producer, request(turn.waiting.get(at - 1)).producer())) {
+            int at = requestsOfWriter.waiting.size();
+            while (at > 0 && isBelow(producer, request(requestsOfWriter.waiting.get(at - 1)).producer())) {
                 at--;
             }
-            turn.waiting.add(at, append);
+            requestsOfWriter.waiting.add(at, append);
         }
         return false;
     }
@@ -252,11 +252,11 @@ final class ProducerTable {
     }
 
     private void begin(PendingAppend append, boolean isNew) {
-        PendingRequests turn = requestsByProducer.computeIfAbsent(writer(append), fresh -> new PendingRequests());
-        turn.underWay = append;
+        PendingRequests requestsOfWriter = requestsByProducer.computeIfAbsent(writer(append), fresh -> new PendingRequests());
+        requestsOfWriter.underWay = append;
         append.isProducersCurrent = true;
         append.whenDropped = () -> notStored(append);
-        turn.isNew = isNew;
+        requestsOfWriter.isNew = isNew;
         countUnderWay(request(append).producer().isIdempotencyKey(), isNew, 1);
     }
 
@@ -304,14 +304,14 @@ final class ProducerTable {
     private void endRequest(PendingAppend append) {
         append.whenDropped = null;
         Producer writer = writer(append);
-        PendingRequests turn = requestsByProducer.get(writer);
-        if (!append.isProducersCurrent || turn == null || turn.underWay != append) {
+        PendingRequests requestsOfWriter = requestsByProducer.get(writer);
+        if (!append.isProducersCurrent || requestsOfWriter == null || requestsOfWriter.underWay != append) {
             return;
         }
         append.isProducersCurrent = false;
-        countUnderWay(writer.isIdempotencyKey(), turn.isNew, -1);
-        turn.underWay = null;
-        if (turn.waiting.isEmpty()) {
+        countUnderWay(writer.isIdempotencyKey(), requestsOfWriter.isNew, -1);
+        requestsOfWriter.underWay = null;
+        if (requestsOfWriter.waiting.isEmpty()) {
             requestsByProducer.remove(writer);
         } else {
             ready.add(writer);
@@ -333,15 +333,15 @@ final class ProducerTable {
             }
         }
         for (Producer writer = ready.peek(); writer != null; writer = ready.peek()) {
-            PendingRequests turn = requestsByProducer.get(writer);
-            if (turn == null || turn.underWay != null || turn.waiting.isEmpty()) {
+            PendingRequests requestsOfWriter = requestsByProducer.get(writer);
+            if (requestsOfWriter == null || requestsOfWriter.underWay != null || requestsOfWriter.waiting.isEmpty()) {
                 ready.remove();
-                if (turn != null && turn.isOver()) {
+                if (requestsOfWriter != null && requestsOfWriter.isOver()) {
                     requestsByProducer.remove(writer);
                 }
                 continue;
             }
-            PendingAppend append = turn.waiting.remove(0);
+            PendingAppend append = requestsOfWriter.waiting.remove(0);
             noLongerWaits(append);
             if (decide(append, nowMs)) {
                 return append;
@@ -370,8 +370,8 @@ final class ProducerTable {
                 || (!append.isProducersCurrent && isRemembered(append.request.producer()))) {
             return true;
         }
-        PendingRequests turn = requestsByProducer.get(writer(append));
-        PendingAppend underWay = turn == null ? null : turn.underWay;
+        PendingRequests requestsOfWriter = requestsByProducer.get(writer(append));
+        PendingAppend underWay = requestsOfWriter == null ? null : requestsOfWriter.underWay;
         return underWay != null
                 && underWay != append
                 && request(underWay).producer().equals(append.request.producer());
@@ -399,8 +399,8 @@ final class ProducerTable {
         List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > openMs);
         failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
-        for (PendingRequests turn : requestsByProducer.values()) {
-            late.addAll(take(turn.waiting, append -> ageMs(append, nowNs) > waitMs));
+        for (PendingRequests requestsOfWriter : requestsByProducer.values()) {
+            late.addAll(take(requestsOfWriter.waiting, append -> ageMs(append, nowNs) > waitMs));
         }
         failAll(late, "what is under way of the same producer has no answer yet");
     }
@@ -416,7 +416,7 @@ final class ProducerTable {
     /** Removes and returns all waiting requests; the caller responds to them. */
     List<PendingAppend> takeWaiting() {
         List<PendingAppend> all = take(unknown, append -> true);
-        requestsByProducer.values().forEach(turn -> all.addAll(take(turn.waiting, append -> true)));
+        requestsByProducer.values().forEach(requestsOfWriter -> all.addAll(take(requestsOfWriter.waiting, append -> true)));
         return all;
     }
 

@@ -108,9 +108,9 @@ public final class Reconnect {
                     lackingSince = redisLostEntries ? memory.lastOrdinal() : lackingSince;
                     // A fence with an ordinary id shows the next start that events are missing below it, until an event
                     // follows.
-                    boolean tells = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
-                    Position fence = tells ? fenceForLoss(endsWithLoss) : context.mint.fence(0);
-                    lossFence = tells ? fence : Position.ZERO;
+                    boolean marksLoss = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
+                    Position fence = marksLoss ? fenceForLoss(endsWithLoss) : context.mint.fence(0);
+                    lossFence = marksLoss ? fence : Position.ZERO;
                     return appender.fence(context.stripe, fence).map(fence);
                 })
                 .compose(fence ->

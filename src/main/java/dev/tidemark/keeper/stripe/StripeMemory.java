@@ -276,7 +276,7 @@ public final class StripeMemory {
                             acknowledged.events().subList(at, at + pack.count())));
             at += pack.count();
         }
-        acknowledged.events().forEach(this::note);
+        acknowledged.events().forEach(this::advanceTo);
         // No events are left to add. The call releases folded chunks, and records the use.
         store(List.of());
     }
@@ -309,11 +309,11 @@ public final class StripeMemory {
             window.arrivals().add(event, stream.settings());
             context.loop.counters.lateRescued.add(event.late() ? 1 : 0);
         }
-        note(event);
+        advanceTo(event);
     }
 
     /** Updates the frontier's tail, the last id and the last ordinal for an acknowledged event. */
-    private void note(Event event) {
+    private void advanceTo(Event event) {
         frontier().acknowledged(event);
         lastEvent = Position.max(lastEvent, event.id());
         // Unfolded events that a start finds may have lower ordinals than folded ones.

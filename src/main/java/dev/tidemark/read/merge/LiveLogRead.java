@@ -231,16 +231,16 @@ final class LiveLogRead {
         long last = ordinals[stripe];
         Position below = after;
         for (int i = 0; i <= page.events().size(); i++) {
-            boolean behind = i == page.events().size();
-            if (behind && page.full()) {
+            boolean isAfterLast = i == page.events().size();
+            if (isAfterLast && page.full()) {
                 break;
             }
             long next =
-                    behind ? memory.floorOrdinal() + 1 : page.events().get(i).ordinal();
-            Position above = behind ? memory.floor() : page.events().get(i).id();
+                    isAfterLast ? memory.floorOrdinal() + 1 : page.events().get(i).ordinal();
+            Position above = isAfterLast ? memory.floor() : page.events().get(i).id();
             if (next > last + 1) {
                 refused = refused == null ? refused(stripe, memory, page) : refused;
-                Position to = behind ? above : EventId.lastBelow(above);
+                Position to = isAfterLast ? above : EventId.lastBelow(above);
                 for (OrdinalRange lost : refused.missing(new OrdinalRange(last + 1, next - 1))) {
                     if (to.isAfter(below)) {
                         boolean whole = i > 0 || endsThere[stripe];
