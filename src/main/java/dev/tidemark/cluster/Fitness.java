@@ -24,6 +24,7 @@ final class Fitness {
 
     /** The last time at which the fault was seen. */
     private long faultMs;
+
     private volatile String fault = "";
     private volatile String skew = "";
 

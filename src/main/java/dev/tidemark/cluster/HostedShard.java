@@ -23,6 +23,7 @@ public final class HostedShard {
 
     /** The shard's data directory, once this object holds its lock. */
     private volatile @Nullable DataDirectory locked;
+
     private volatile @Nullable Shard running;
 
     public HostedShard(Machine machine, ShardOptions options, long epoch) {

@@ -52,6 +52,7 @@ public final class LocalShards implements ShardHost {
 
     /** Longest time for which a prepared server is kept without being started. */
     private static final long PREPARED_MS_MAX = 60_000;
+
     private static final long FETCH_AGAIN_MS = 1_000;
     /**
      * Time for which a shard still counts as waiting for the tier, after its start has failed for that reason. By then
@@ -459,15 +460,16 @@ public final class LocalShards implements ShardHost {
     public Future<Void> stopLast(int number, long spentMs) {
         FinalStop last = server(number).shard().finalStop();
         long leftMs = Math.max(LAST_FOLD_MS_MIN, settings.shutdownTimeoutMs() - spentMs);
-        return stop(number, /* inOrder= */ true, server -> server.leaveLast(leftMs)).andThen(stopped -> {
-            if (last.hasLeftMark()) {
-                LOG.info("shard {} has stopped clean: its next start needs only the tier", number);
-            } else {
-                LOG.warn(
-                        "shard {} still needs this Redis: a start without it may lose events, and announces a gap",
-                        number);
-            }
-        });
+        return stop(number, /* inOrder= */ true, server -> server.leaveLast(leftMs))
+                .andThen(stopped -> {
+                    if (last.hasLeftMark()) {
+                        LOG.info("shard {} has stopped clean: its next start needs only the tier", number);
+                    } else {
+                        LOG.warn(
+                                "shard {} still needs this Redis: a start without it may lose events, and announces a gap",
+                                number);
+                    }
+                });
     }
 
     private Future<Void> stop(int number, boolean inOrder, Function<HostedShard, Future<Void>> leave) {

@@ -92,10 +92,12 @@ public final class Node implements ShardMap {
 
     /** The result of {@link #leave}. {@link #ended} is that of {@link #end}. */
     private final Promise<Void> left = Promise.promise();
+
     private final Promise<Void> ended = Promise.promise();
 
     /** Number of the last heartbeat. */
     private long beats;
+
     private volatile boolean leaving;
     private volatile boolean draining;
     private long leavingSinceMs;
@@ -577,10 +579,13 @@ public final class Node implements ShardMap {
             return;
         }
         long epoch = owners.of(shard).epoch();
-        hosted.stop(shard, /* inOrder= */ true, () -> {
-            LOG.info("shard {} goes to {}", shard, target);
-            return writeOwner(shard, epoch, target).mapEmpty();
-        });
+        hosted.stop(
+                shard,
+                /* inOrder= */ true,
+                () -> {
+                    LOG.info("shard {} goes to {}", shard, target);
+                    return writeOwner(shard, epoch, target).mapEmpty();
+                });
     }
 
     // ---- for the code that routes requests

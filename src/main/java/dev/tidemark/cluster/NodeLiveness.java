@@ -90,6 +90,7 @@ final class NodeLiveness {
 
         /** The time of the first refused connection since this line; {@link Long#MAX_VALUE} if there was none. */
         private long refusedMs = Long.MAX_VALUE;
+
         private boolean refusedTwice;
 
         // For a dead node of an older version: the time of the last probe, the time of the last accepted connection,

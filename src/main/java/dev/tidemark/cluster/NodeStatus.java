@@ -15,7 +15,7 @@ record NodeStatus(
         ClusterView.NodeEntry member,
         Contact contact,
 
-    /** The result of asking the node for a report. */
+        /** The result of asking the node for a report. */
         @Nullable NodeReport report) {
     enum Contact {
         REPORTED,

@@ -54,6 +54,7 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
 
     /** Reads that call a stream's owner, on whichever node that is. */
     private final Reads anywhere;
+
     private final Relays relays;
 
     /** Number of running calls of {@link #await}. */

@@ -28,6 +28,7 @@ final class ShardDirectories {
 
     /** Number of shards in the cluster. */
     private final int count;
+
     private final LocalShards.Settings settings;
     private final BiPredicate<Integer, Path> isUsed;
     private final Clock clock;
@@ -95,8 +96,8 @@ final class ShardDirectories {
             try {
                 // List before checking the use, so that a server that starts meanwhile keeps its new directory. The
                 // directories of all epochs have the same parent, so any epoch leads there.
-                List<Path> left = Disk.entries(
-                        Disk.directoryOf(settings.options(number, /* epoch= */ 1).data()));
+                List<Path> left = Disk.entries(Disk.directoryOf(
+                        settings.options(number, /* epoch= */ 1).data()));
                 for (Path directory : left) {
                     if (isUsed.test(number, directory)) {
                         continue;

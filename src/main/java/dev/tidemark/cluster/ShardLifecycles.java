@@ -72,6 +72,7 @@ final class ShardLifecycles {
 
     /** The current time after a failed start in which the node accepts no shards. */
     private long closedMs = CLOSED_MS_MIN;
+
     private long failedMs = Long.MIN_VALUE / 2;
 
     ShardLifecycles(ShardHost host, EventLoop loop, Clock clock, Runnable onChange, Runnable onStop) {

@@ -25,7 +25,8 @@ public final class AdoptedStreams implements AdoptedWriter {
     /** Stores the state of each adopted key. */
     private final AdoptedKeyState.Store keyStates;
 
-    public AdoptedStreams(KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store keyStates) {
+    public AdoptedStreams(
+            KeeperGroup keepers, StreamDirectory streams, Catalog catalog, AdoptedKeyState.Store keyStates) {
         this.keepers = keepers;
         this.streams = streams;
         this.catalog = catalog;
@@ -39,7 +40,8 @@ public final class AdoptedStreams implements AdoptedWriter {
         return keepers.onAdopted(stream, AdoptedStripe::end)
                 .compose(end -> end.isNew()
                         ? Future.succeededFuture(end)
-                        : keyStates.keyState(stream)
+                        : keyStates
+                                .keyState(stream)
                                 .map(keyState -> end.with(keyState == null ? keyStateFromRecord(stream) : keyState)));
     }
 

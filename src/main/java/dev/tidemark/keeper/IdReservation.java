@@ -67,6 +67,7 @@ public final class IdReservation {
 
     /** True while the limit is being written. */
     private final AtomicBoolean raising = new AtomicBoolean();
+
     private final AtomicLong usedMs = new AtomicLong();
     private final Promise<Void> firstAttempt = Promise.promise();
     private volatile long limitMs;

@@ -79,6 +79,7 @@ public final class IdleStreams {
 
     /** See {@link #leaveDiskAfter}. */
     private volatile long onDiskMsMax = Units.NONE;
+
     private volatile long fileBytes;
 
     /** Creates the idle streams of a directory, and attaches them to it. At first, all young streams are idle. */
@@ -371,7 +372,10 @@ public final class IdleStreams {
             if (stored != null) {
                 each.accept(stored.record());
                 scheduleWakeUp(
-                        stored, directory.catalog.entryFor(stored.record()).settings(), Position.ZERO, /* isPruned= */ false);
+                        stored,
+                        directory.catalog.entryFor(stored.record()).settings(),
+                        Position.ZERO,
+                        /* isPruned= */ false);
             }
         });
     }

@@ -66,6 +66,7 @@ public final class Keeper {
 
     /** See {@link #onSooner}. */
     private Runnable sooner = () -> {};
+
     private long retireCheckNs;
     private volatile KeeperFailure keeperFailure = KeeperFailure.NONE;
 

@@ -32,10 +32,12 @@ public final class KeeperCounters {
 
     /** Foreign entries that were moved to quarantine. */
     public final LongAdder quarantined = new LongAdder();
+
     public final StuckStripes stuck = new StuckStripes();
 
     /** Events that keepers have copied out of memory for {@link KeeperGroup#payloads}. */
     public final LongAdder payloadsMoved = new LongAdder();
+
     private final Map<RefusalReason, LongAdder> refused = new EnumMap<>(RefusalReason.class);
     /** The latest refusal of each kind that health reports. */
     private final Map<String, LastRefusal> lastRefusals = new ConcurrentHashMap<>();

@@ -57,6 +57,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     /** Longest time that a request waits for free memory in Redis. */
     private final long roomMs;
+
     private final Function<ArchivedState, Keeper> newKeeper;
 
     /** Empty before the start. */

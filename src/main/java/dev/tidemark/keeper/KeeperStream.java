@@ -108,6 +108,7 @@ public final class KeeperStream implements LiveStream {
 
     /** Callbacks for new events. Followers keep the stream awake, while {@link #watchers} let it become idle. */
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
+
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     /**

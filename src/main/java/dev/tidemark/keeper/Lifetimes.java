@@ -62,6 +62,7 @@ public final class Lifetimes {
 
     /** The reads and writes that came while the clock wasn't trusted. */
     final UsesDuringClockJump doubted;
+
     private volatile RemovalLog removals;
 
     Lifetimes(StreamDirectory streams, AdoptionSources sources, Clock clock) {

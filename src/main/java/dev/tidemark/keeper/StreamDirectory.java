@@ -77,6 +77,7 @@ public final class StreamDirectory implements Streams {
 
     /** Counts the streams that lists show, by prefix. */
     final PrefixCounts listed = new PrefixCounts(this);
+
     final Clock clock;
     final CallerContext callers;
     final AwakeStreams awake = new AwakeStreams();

@@ -50,12 +50,14 @@ public final class FanOut<M> {
 
     /** Number of members that haven't left. */
     private int live;
+
     private boolean inRound;
     private boolean anotherRound;
     private int nextMember;
 
     /** Time that the current round has spent serving, without the breaks between its tasks. */
     private long roundNs;
+
     private long pausedUntilNs;
 
     public FanOut(Work<M> work, EventLoop loop, Clock clock, int membersPerTurn) {

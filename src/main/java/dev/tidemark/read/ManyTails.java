@@ -70,10 +70,12 @@ public final class ManyTails {
 
     /** Number of names whose first read has begun. */
     private int begun;
+
     private int ticks;
 
     /** Bytes of JSON in {@link #page}. {@link #allBytes} also counts the entries in {@link #early}. */
     private long pageBytes;
+
     private long allBytes;
     private boolean isStepDue;
     private Runnable cancelTick = () -> {};

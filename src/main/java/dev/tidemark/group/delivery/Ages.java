@@ -113,6 +113,7 @@ record Ages(JournaledGroups journaled, Group group) {
 
         /** The earliest due time so far. */
         private long dueMs = Long.MAX_VALUE;
+
         private int eventsLeft = SCAN_EVENTS;
         private long bytesLeft = ReadAhead.PAGE_BYTES;
 

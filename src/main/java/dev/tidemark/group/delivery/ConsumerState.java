@@ -23,6 +23,7 @@ final class ConsumerState {
 
     /** A ring buffer, whose last write was at the index {@link #newest}. A ticket of 0 means none. */
     private final long[] tickets = new long[TICKETS];
+
     private int newest;
 
     ConsumerState(long seenMs) {

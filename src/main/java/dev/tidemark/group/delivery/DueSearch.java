@@ -56,6 +56,7 @@ final class DueSearch implements Search {
 
         /** Number of due events that the take still lacks. {@link #bytesWanted} is the same in bytes of JSON. */
         private int dueWanted;
+
         private long bytesWanted;
 
         Step(Offer offer, Take take) {

@@ -44,6 +44,7 @@ final class Fetch {
 
     /** The ids that are neither found nor known to be gone yet. */
     private final NavigableSet<Position> wanted;
+
     private final Promise<Fetch> done = Promise.promise();
     private final ClientMemory memory;
     /** The memory lease for the next page and the events so far. Null if no events are kept. */

@@ -54,6 +54,7 @@ final class Group {
 
     /** The gaps that are already reported, but that end above the position. */
     List<KnownGap> knownGaps = List.of();
+
     Tally tally = Tally.NONE;
 
     final NavigableMap<Position, TrackedEvent> pending = new TreeMap<>();

@@ -35,6 +35,7 @@ final class JournaledGroups {
 
     /** Counts the heap of pending and dead events. {@link #consumers} counts that of the consumers. */
     private final Lease kept;
+
     private final Lease consumers;
 
     private boolean closed;

@@ -44,7 +44,8 @@ final class KeySearch implements Search {
         }
         if (readAhead.hasNews()) {
             ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
-            actions.pass(passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), /* acknowledges= */ false);
+            actions.pass(
+                    passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), /* acknowledges= */ false);
             gaps.addAll(passed.gaps);
         }
         return !readAhead.hasNews() && !step.isFull();
@@ -60,6 +61,7 @@ final class KeySearch implements Search {
 
         /** This and the next two fields start with the room that the group's limits leave, and count down. */
         private int roomToPass = group.roomToPass();
+
         private int roomToTrack = group.roomToTrack();
         private int roomForKeys = group.roomForKeys();
         private int eventsWanted;

@@ -38,6 +38,7 @@ final class PendingActions {
 
     /** The default delay after a first release. It doubles with each delivery, up to {@link #DELAY_MS_LAST}. */
     private static final long DELAY_MS_FIRST = 1_000;
+
     private static final long DELAY_MS_LAST = 300_000;
     private static final String USED_UP = "max_deliveries";
 

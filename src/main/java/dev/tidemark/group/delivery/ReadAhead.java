@@ -79,6 +79,7 @@ final class ReadAhead {
 
     /** Number of deliverable events in {@link #items}. {@link #bytes} is the size of their JSON. */
     private int events;
+
     private long bytes;
 
     /** The end of the last item. */

@@ -51,6 +51,7 @@ public final class ShardGroups implements Groups {
 
     /** The services of each event loop. A hash of a stream's name selects the loop that owns its groups. */
     private final List<GroupPorts> portsByLoop;
+
     private final CallerContext callers;
     private final Warnings warnings;
     private final PendingPreload preload;
@@ -302,7 +303,9 @@ public final class ShardGroups implements Groups {
     private Future<List<GroupInfo>> listWithoutUse(
             StreamName stream, Function<StreamGroups, Future<List<GroupInfo>>> list) {
         Promise<List<GroupInfo>> result = callers.promise();
-        portsOf(stream).loop().post(() -> run(stream, source -> all(source, list)).onComplete(result));
+        portsOf(stream)
+                .loop()
+                .post(() -> run(stream, source -> all(source, list)).onComplete(result));
         return result.future();
     }
 

@@ -202,7 +202,8 @@ final class StreamGroups {
         return with(
                 id,
                 parts -> listing(
-                        parts.group.consumers.size(), () -> parts.reporter.info(parts.takes.skippedThrough(), /* withConsumers= */ true)));
+                        parts.group.consumers.size(),
+                        () -> parts.reporter.info(parts.takes.skippedThrough(), /* withConsumers= */ true)));
     }
 
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {

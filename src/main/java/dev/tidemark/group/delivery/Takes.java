@@ -61,6 +61,7 @@ final class Takes {
 
         /** Counts the memory of the response's events until the caller has them. */
         final Lease handed;
+
         final Promise<Taken> response = Promise.promise();
 
         /** The values of {@link Takes#endCheck} and {@link Takes#reads} when the take came. */
@@ -76,6 +77,7 @@ final class Takes {
 
         /** True once this take has run its one obligatory step of {@link ErasedJobs}. */
         boolean hasSoughtErased;
+
         Runnable cancelTimer = () -> {};
 
         QueuedTake(Take take, Lease handed, long endCheck, long reads) {
@@ -98,7 +100,9 @@ final class Takes {
         /** There is nothing for this take yet, so it stays in the queue. */
         WAITS,
         /** A read has completed at once, so the take can be served again. */
-        AGAIN, /** A read is running. No take is served until it ends. */ READING
+        AGAIN,
+        /** A read is running. No take is served until it ends. */
+        READING
     }
 
     private final JournaledGroups journaled;
@@ -131,6 +135,7 @@ final class Takes {
 
     /** The due events that the last fetch has read, by id. */
     private Map<Position, Slice> fetched = Map.of();
+
     private final WaitingEventCache eventCache;
 
     /** Null unless the group has {@code order_key} or {@code due_at}. */
@@ -163,6 +168,7 @@ final class Takes {
 
     /** Time for which the group's timer is set; {@link Long#MAX_VALUE} if it isn't set. */
     private long alarmMs = Long.MAX_VALUE;
+
     private Runnable cancelAlarm = () -> {};
 
     /** Ends the notifications of new events; null while the stream isn't followed. */
@@ -398,7 +404,10 @@ final class Takes {
         boolean bufferHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
         boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && bufferHasNews);
         // Read another page of new events, if the take can use it.
-        if (room > 0 && (search == null || searchWantsPage) && unreachable == null && needsPage(next, ahead, room, hasNews)) {
+        if (room > 0
+                && (search == null || searchWantsPage)
+                && unreachable == null
+                && needsPage(next, ahead, room, hasNews)) {
             storeFilterPosition(next, ahead, STORE_POSITION_MS);
             long asked = endCheck;
             return read(take, page -> ahead.read(asked));
@@ -421,7 +430,8 @@ final class Takes {
         // Wait, or respond without events. Store the position at once if the take ends now, or if the stream has a
         // finish, which the group may just have reached. A failed read matters only if there was room for new events.
         if (!hasNews) {
-            storeFilterPosition(next, ahead, next.hasTimeLeft() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
+            storeFilterPosition(
+                    next, ahead, next.hasTimeLeft() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
             return nothing(next, room > 0 ? unreachable : null);
         }
         // Deliver. New events follow only if all due ones fit, so that they overtake none.
@@ -653,7 +663,8 @@ final class Takes {
                 ? usedMs + IDLE_MS
                 : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
         if (!queued.isEmpty() && readAhead != null && readAhead.hasNotYetDue()) {
-            atMs = Math.min(atMs, nowMs + readAhead.dueMs() - journaled.ports.clock().wallMs());
+            atMs = Math.min(
+                    atMs, nowMs + readAhead.dueMs() - journaled.ports.clock().wallMs());
         }
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
         if (atMs < alarmMs) {

@@ -72,6 +72,7 @@ public final class Journal {
 
     /** The id of the journal's last record, which the next append expects. */
     private Position end;
+
     private @Nullable Snapshot newest;
 
     /** Size of the records after the newest snapshot. */
@@ -79,6 +80,7 @@ public final class Journal {
 
     /** The id of the first part of the snapshot that is being written. {@link #partsBytes} is its size so far. */
     private Position partsFrom = Position.ZERO;
+
     private long partsBytes;
 
     /**

@@ -47,10 +47,12 @@ public final class JournalLoad {
 
     /** The records read so far that belong to no snapshot, oldest first. */
     private final Deque<JournalRecord> later = new ArrayDeque<>();
+
     private long laterBytes;
 
     /** True if records may be lost. {@link #damaged} is true if the cause is something other than a loss in Redis. */
     private boolean lacking;
+
     private boolean damaged;
 
     /** The parts read so far of the current snapshot. The next fields have the id of its last part, and their size. */

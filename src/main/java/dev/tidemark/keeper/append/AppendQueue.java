@@ -45,6 +45,7 @@ public final class AppendQueue {
 
     /** The bytes that this stripe has added to Redis since the last check of Redis's memory. */
     private final MemoryBudget.Share redisShare = new MemoryBudget.Share();
+
     private final Deque<PendingAppend> waiting = new ArrayDeque<>(0);
     private final Deque<PendingAppend> inFlight = new ArrayDeque<>(1);
     private long waitingBytes;

@@ -78,11 +78,13 @@ final class ProducerTable {
 
     /** Earliest monotonic time for the next attempt to restore the history. */
     private long restoreAtNs = Long.MIN_VALUE;
+
     private int keysUnderWay;
     private int newProducersUnderWay;
 
     /** Number of all requests that wait in this table. {@link #waitingBytes} is their size. */
     private int waiting;
+
     private long waitingBytes;
     /** True if an append was refused because the history had no free slot. */
     private boolean full;
@@ -143,7 +145,9 @@ final class ProducerTable {
             return false;
         }
         PendingRequests requestsOfWriter = requestsByProducer.get(writer(append));
-        return (requestsOfWriter == null || requestsOfWriter.isOver()) ? decide(append, nowMs) : admitAfterPending(requestsOfWriter, append, nowMs);
+        return (requestsOfWriter == null || requestsOfWriter.isOver())
+                ? decide(append, nowMs)
+                : admitAfterPending(requestsOfWriter, append, nowMs);
     }
 
     /**
@@ -165,7 +169,10 @@ final class ProducerTable {
             return decide(append, nowMs);
         } else if (mayWait(append)) {
             int at = requestsOfWriter.waiting.size();
-            while (at > 0 && isBelow(producer, request(requestsOfWriter.waiting.get(at - 1)).producer())) {
+            while (at > 0
+                    && isBelow(
+                            producer,
+                            request(requestsOfWriter.waiting.get(at - 1)).producer())) {
                 at--;
             }
             requestsOfWriter.waiting.add(at, append);
@@ -252,7 +259,8 @@ final class ProducerTable {
     }
 
     private void begin(PendingAppend append, boolean isNew) {
-        PendingRequests requestsOfWriter = requestsByProducer.computeIfAbsent(writer(append), fresh -> new PendingRequests());
+        PendingRequests requestsOfWriter =
+                requestsByProducer.computeIfAbsent(writer(append), fresh -> new PendingRequests());
         requestsOfWriter.underWay = append;
         append.isProducersCurrent = true;
         append.whenDropped = () -> notStored(append);
@@ -416,7 +424,9 @@ final class ProducerTable {
     /** Removes and returns all waiting requests; the caller responds to them. */
     List<PendingAppend> takeWaiting() {
         List<PendingAppend> all = take(unknown, append -> true);
-        requestsByProducer.values().forEach(requestsOfWriter -> all.addAll(take(requestsOfWriter.waiting, append -> true)));
+        requestsByProducer
+                .values()
+                .forEach(requestsOfWriter -> all.addAll(take(requestsOfWriter.waiting, append -> true)));
         return all;
     }
 

@@ -50,6 +50,7 @@ public final class MemoryEviction {
 
     /** End of the pause of {@link #FRUITLESS_NS}. {@link #crowdedNotBeforeNs} is that of {@link #UNFOLDED_NS}. */
     private long notBeforeNs;
+
     private long crowdedNotBeforeNs;
     /** True if an append was refused since the last tick. */
     private boolean refused;
@@ -129,7 +130,9 @@ public final class MemoryEviction {
     }
 
     private void freeFolded(long wanted) {
-        if (wanted > 0 && clock.monotonicNs() >= crowdedNotBeforeNs && freeOldest(wanted, /* unfoldedToo= */ false) < wanted) {
+        if (wanted > 0
+                && clock.monotonicNs() >= crowdedNotBeforeNs
+                && freeOldest(wanted, /* unfoldedToo= */ false) < wanted) {
             crowdedNotBeforeNs = clock.monotonicNs() + UNFOLDED_NS;
         }
     }

@@ -37,6 +37,7 @@ public final class AdoptedStripe extends StripeOwner {
 
     /** The newest event that the archive is known to have had; see {@link Archived#once}. */
     private Position once = Position.ZERO;
+
     private boolean closed;
 
     public AdoptedStripe(KeeperStream stream, Keeper keeper) {

@@ -148,6 +148,7 @@ public final class ForeignEntryCheck {
     public static final class Rounds<S> {
         /** Interval between two batches of checks. A batch has {@link #STRIPES_A_LOOK} stripes. */
         private static final long LOOK_NS = 100_000_000;
+
         private static final int STRIPES_A_LOOK = 5;
         /** Most batches of checks that are made up after a pause, so that Redis can serve other requests too. */
         private static final long LOOKS_MAX = 5;

@@ -22,6 +22,7 @@ public final class Mint {
 
     /** The millisecond of the last id. {@link #cellSequence} is its sequence. */
     private long cellMs = EventId.EPOCH_MS - 1;
+
     private int cellSequence = FENCE;
     private Position last = Position.ZERO;
 

@@ -68,6 +68,7 @@ public final class StripeOpening {
 
     /** The entries next to the end of the loss in the stream's record, at most one on each side. */
     private final List<Event> aroundRecorded = new ArrayList<>(0);
+
     private long newestBytes;
 
     /** The newest entry that was loaded; null if there is none. */

@@ -53,6 +53,7 @@ public final class Audits {
 
     /** The unchanged streams that are still to be audited in this rotation. */
     private final Deque<LiveStream> round = new ArrayDeque<>();
+
     private boolean ticking;
     private long scanAtNs;
     /** Time at which the rate limit has caught up with the entries read so far. No audit begins earlier. */

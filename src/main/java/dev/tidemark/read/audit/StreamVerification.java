@@ -43,6 +43,7 @@ public final class StreamVerification implements Verification {
 
     /** The stripe whose live log is being compared. {@link #liveAfter} is the last entry compared there. */
     private int stripe;
+
     private Position liveAfter = Position.ZERO;
     private long compared;
 

@@ -84,6 +84,7 @@ public final class StreamSubscription implements Subscription {
 
     /** True if the live log was unreachable when that pause began, so that its return ends the pause early. */
     private boolean waitingForLiveLog;
+
     private int attempts;
 
     public StreamSubscription(
@@ -208,7 +209,8 @@ public final class StreamSubscription implements Subscription {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
             // Discard the page and read it again later, because a pause may last for ever and must hold no memory.
-            merge = new MergeRead(source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
+            merge = new MergeRead(
+                    source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
             run();
         } else {
             deliver(next.result());

@@ -33,7 +33,8 @@ public final class LengthRead {
             long above = snapshot.countAfter(watermark) - snapshot.provisional().size();
             return Future.succeededFuture(archived + above);
         }
-        MergeRead above = new MergeRead(source, ReaderPosition.at(watermark), /* fromEarliest= */ false, snapshot.end());
+        MergeRead above =
+                new MergeRead(source, ReaderPosition.at(watermark), /* fromEarliest= */ false, snapshot.end());
         return countOn(source, above, archived);
     }
 

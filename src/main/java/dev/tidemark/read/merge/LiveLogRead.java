@@ -235,8 +235,9 @@ final class LiveLogRead {
             if (isAfterLast && page.full()) {
                 break;
             }
-            long next =
-                    isAfterLast ? memory.floorOrdinal() + 1 : page.events().get(i).ordinal();
+            long next = isAfterLast
+                    ? memory.floorOrdinal() + 1
+                    : page.events().get(i).ordinal();
             Position above = isAfterLast ? memory.floor() : page.events().get(i).id();
             if (next > last + 1) {
                 refused = refused == null ? refused(stripe, memory, page) : refused;

@@ -32,6 +32,7 @@ public final class MergedTail {
 
     /** Completes when the keepers' time is up, or when the read has ended. */
     private final Promise<Void> timeout = Promise.promise();
+
     private boolean complete = true;
 
     /** @param timeoutMs longest time that a keeper may take from now on ({@code tail_timeout}), for both phases together */

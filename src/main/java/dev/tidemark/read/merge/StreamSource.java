@@ -60,6 +60,7 @@ public class StreamSource {
 
     /** The filter that reads of the archive apply; null if there is none. */
     private @Nullable Sieve sieve;
+
     private @Nullable StripeTails keepers;
     private @Nullable LiveTail liveTail;
     private OverhangingLosses.@Nullable Indexes indexes;
