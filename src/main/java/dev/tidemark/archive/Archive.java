@@ -233,6 +233,7 @@ public final class Archive implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+        // The fold must recover the archive's end, or repair the damage.
         return (hasChanged && !stream.hasPublishedEnd()) || stream.hasNewHoles();
     }
 
@@ -244,8 +245,8 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * True if the last {@link #quickCheck} at a stream has left files unchecked, because the budget {@link #heads} was used
-     * up. No I/O.
+     * True if the last {@link #quickCheck} of a stream has left files unchecked, because the budget {@link #heads} was
+     * used up. No I/O.
      */
     public boolean hasUnfinishedCheck(StreamId id) {
         return quickChecks.getOrDefault(id, QuickCheck.Result.NONE).isUnfinished();

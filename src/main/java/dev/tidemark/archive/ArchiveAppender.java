@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one stream's archive. One thread at a time calls it, usually the stream's lane. Every call blocks. After
- * any exception, nothing since the last {@link #publish} can be trusted. The next {@link #append} then first cuts the
- * archive back to the watermark, and throws as long as that fails.
+ * Writes one stream's archive. One thread at a time calls it, usually the stream's lane of the fold. Every call blocks.
+ * After any exception, nothing since the last {@link #publish} can be trusted. The next {@link #append} then first cuts
+ * the archive back to the watermark, and throws as long as that fails.
  */
 public interface ArchiveAppender extends ArchiveReader {
     /** Opens the archive, and returns its end as recovery has verified it. */

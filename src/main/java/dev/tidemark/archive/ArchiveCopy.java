@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Files may be pruned at any moment. The first part may then begin later than expected, so the caller must check for
  * pruning after that part. A copy that has already begun ends early instead.
+ *
+ * <p>An excerpt's <i>key</i> is its event's id, or for other kinds the id of the event before it. A <i>hole</i> is a
+ * run of unreadable or missing excerpts.
  */
 public final class ArchiveCopy {
     /**
@@ -103,8 +106,13 @@ public final class ArchiveCopy {
 
     private final Source archive;
     private final ExcerptCodec codec = new ExcerptCodec();
+
+    /** The last event that was copied, or the position after which the copy begins. */
     private Position last;
+
+    /** The highest id that the copy may have; fixed at its first event, by {@link #ends}. */
     private Position through = Position.MAX;
+
     private boolean keepsBlocks = true;
     private Erasure erasure = Erasure.NONE;
     /** Maps the first id of a copy to the highest id that the copy may have. */
@@ -112,8 +120,12 @@ public final class ArchiveCopy {
     /** The last event of the copy that this one continues or replaces; null if there is none. */
     private @Nullable Position otherEnd;
 
+    /** True once the copy has passed a hole. */
     private boolean hasHole;
+
+    /** True if the copy has reached {@link #otherEnd} before any hole. */
     private boolean hasOther;
+
     /** Totals up to {@link #last}; null before the first part. */
     private @Nullable ArchiveTotals totals;
 
@@ -172,6 +184,7 @@ public final class ArchiveCopy {
      */
     public Part next(int bytes) {
         PartBuilder builder = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
+        // The hole comes from pruning, and isn't damage. End the copy with an empty part.
         if (totals != null && builder.lacksSome && hasLeft(last.next())) {
             builder = new PartBuilder(bytes);
         }
@@ -209,6 +222,7 @@ public final class ArchiveCopy {
         }
         builder.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
+        // Forget the holes that the search has passed.
         var unused = reader.takeHole();
         lease.find(start, excerpt -> {
             if (excerpt.hasEvents() && excerpt.compareKey(last) > 0 && isBeyond(excerpt.firstKey())) {
@@ -254,6 +268,7 @@ public final class ArchiveCopy {
             // A rebuild from this copy must take all events up to here from the earlier copy.
             builder.totals.last = Position.max(builder.totals.last, last);
         }
+        // A waypoint names the event before it. If that event hasn't come, a file is missing.
         builder.lacksSome |= builder.hole || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
         hasHole |= builder.lacksSome;
         hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
@@ -261,6 +276,7 @@ public final class ArchiveCopy {
         builder.hole |= builder.lostThrough.isAfter(last);
         builder.lostThrough = Position.ZERO;
         long generation = archive.id().generation().number();
+        // Each part must begin with a waypoint that has the totals before it.
         if (builder.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || builder.hole)) {
             codec.waypoint(generation, builder.totals);
             builder.add(codec.bytes(), codec.length(), builder.totals.last);
@@ -272,21 +288,22 @@ public final class ArchiveCopy {
             builder.add(codec.bytes(), codec.length(), excerpt.before());
             builder.hole = false;
         }
+        // The hole stays pending until an event or a waypoint shows where it ends.
         builder.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
         builder.take(excerpt);
     }
 
     /** The totals before an address: those of the last waypoint, plus the excerpts after that waypoint. */
-    private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress place) {
+    private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress address) {
         // A file's first excerpt is a waypoint with the totals of all earlier files, so it is always read.
-        long end = Math.max(1, place.index());
+        long end = Math.max(1, address.index());
         // In a long file each day has a waypoint, so a short way back is mostly enough.
         for (long distance = NEAR_WAYPOINT; ; distance = Recovery.WINDOW) {
             ArchiveTotals before = new ArchiveTotals();
-            long start = lease.reader().back(place.cycle(), end, distance);
+            long start = lease.reader().back(address.cycle(), end, distance);
             boolean isKnown = start == 0 || distance == Recovery.WINDOW;
             for (long i = start; i < end; i++) {
-                if (lease.reader().read(place.cycle(), i) == Found.EXCERPT) {
+                if (lease.reader().read(address.cycle(), i) == Found.EXCERPT) {
                     before.read(lease.reader().excerpt(), lease.reader().end());
                     isKnown |= lease.reader().excerpt().isWaypoint();
                 }

@@ -14,9 +14,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The list of missing or damaged archive files that a start, a check or a read has found. The list is for operators.
  * Readers get a gap for the events of such a file. Any thread.
+ *
+ * <p>A file is <i>put aside</i> by renaming it, so that it is kept but not read.
  */
 public final class ArchiveFaults {
-    /** Greatest number of troubles that are remembered and logged. */
+    /** Greatest number of faults that are remembered and logged. */
     private static final int REMEMBERED_MAX = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveFaults.class);
@@ -85,7 +87,7 @@ public final class ArchiveFaults {
                 .orElse("");
     }
 
-    /** All known troubles, oldest first. */
+    /** All known faults, oldest first. */
     public List<Fault> all() {
         return List.copyOf(faults);
     }
@@ -122,7 +124,7 @@ public final class ArchiveFaults {
     }
 
     /**
-     * Records the result of a complete check of an archive: drops the troubles of the files that are intact.
+     * Records the result of a complete check of an archive: drops the faults of the files that are intact.
      *
      * @param damaged names of the damaged files
      */
@@ -141,7 +143,7 @@ public final class ArchiveFaults {
         }
     }
 
-    /** Drops the troubles of the files older than {@code oldest}, which were pruned. File names sort by time. */
+    /** Drops the faults of the files older than {@code oldest}, which were pruned. File names sort by time. */
     public void pruned(StreamId stream, String oldest) {
         forget(stream, fault -> fault.file().compareTo(oldest) < 0);
     }

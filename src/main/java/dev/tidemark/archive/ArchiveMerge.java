@@ -39,8 +39,11 @@ public final class ArchiveMerge {
     public record Member(StreamArchive archive, List<Gap> lossesAtEnd) {}
 
     private final Generation generation;
-    private final List<Lane> lanes = new ArrayList<>();
+    private final List<MemberReader> readers = new ArrayList<>();
+
+    /** The highest position that any member has pruned. The result begins after it. */
     private final Position begin;
+
     private final Position cut;
     private final ArchiveRebuild target;
     private final ExcerptCodec codec = new ExcerptCodec();
@@ -51,7 +54,7 @@ public final class ArchiveMerge {
         this.generation = generation;
         this.cut = cut;
         this.target = target;
-        members.forEach(member -> lanes.add(new Lane(lanes.size(), member)));
+        members.forEach(member -> readers.add(new MemberReader(readers.size(), member)));
         begin = members.stream()
                 .flatMap(member -> member.archive.removed().stream())
                 .map(Gap::to)
@@ -61,13 +64,13 @@ public final class ArchiveMerge {
     /** Writes and publishes the archive. */
     public void run() {
         leaveOutBeginning();
-        PriorityQueue<Lane> next = new PriorityQueue<>(Comparator.comparing((Lane lane) -> lane.items.element().place)
-                .thenComparing(lane -> lane.items.element().missing != null));
-        lanes.stream().filter(Lane::hasNext).forEach(next::add);
-        for (Lane lane = next.poll(); lane != null; lane = next.poll()) {
-            write(lane.stripe, lane.items.remove());
-            if (lane.hasNext()) {
-                next.add(lane);
+        PriorityQueue<MemberReader> next = new PriorityQueue<>(Comparator.comparing((MemberReader reader) -> reader.items.element().place)
+                .thenComparing(reader -> reader.items.element().missing != null));
+        readers.stream().filter(MemberReader::hasNext).forEach(next::add);
+        for (MemberReader reader = next.poll(); reader != null; reader = next.poll()) {
+            write(reader.stripe, reader.items.remove());
+            if (reader.hasNext()) {
+                next.add(reader);
             }
         }
         writeProducers();
@@ -78,10 +81,10 @@ public final class ArchiveMerge {
     private void leaveOutBeginning() {
         Map<Integer, StripeCount> counts = new TreeMap<>();
         ArchiveTotals before = new ArchiveTotals();
-        for (Lane lane : lanes) {
-            StripeCount count = lane.skipBeginning();
+        for (MemberReader reader : readers) {
+            StripeCount count = reader.skipBeginning();
             if (count.total() > 0) {
-                counts.put(lane.stripe, count);
+                counts.put(reader.stripe, count);
                 before.events += count.uncounted() + count.events();
             }
         }
@@ -104,7 +107,7 @@ public final class ArchiveMerge {
 
     private void writeProducers() {
         Map<Integer, List<StoredRequest>> requests = new TreeMap<>();
-        lanes.forEach(lane -> requests.put(lane.stripe, lane.requestsAtCut()));
+        readers.forEach(reader -> requests.put(reader.stripe, reader.requestsAtCut()));
         requests.values().removeIf(List::isEmpty);
         if (!requests.isEmpty()) {
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
@@ -134,7 +137,7 @@ public final class ArchiveMerge {
             @Nullable Missing missing) {}
 
     /** Reads one member up to the cut. */
-    private final class Lane {
+    private final class MemberReader {
         private final int stripe;
         private final Member member;
         private final ArchiveCopy copy;
@@ -155,13 +158,14 @@ public final class ArchiveMerge {
         private long lastOrdinal;
         private boolean ended;
 
-        Lane(int stripe, Member member) {
+        MemberReader(int stripe, Member member) {
             this.stripe = stripe;
             this.member = member;
             copy = member.archive.copy(Position.ZERO);
         }
 
         StripeCount skipBeginning() {
+            // Read the first waypoint, which sets `pruned`.
             boolean unused = hasNext();
             StripeCount count = pruned == null ? StripeCount.NONE : pruned;
             while (!begin.equals(Position.ZERO)
@@ -239,6 +243,7 @@ public final class ArchiveMerge {
             lastOrdinal = Math.max(lastOrdinal, excerpt.ordinal());
         }
 
+        /** Turns the waiting missing ordinals into items, at positions no higher than {@code highest}. */
         private void place(Position highest) {
             for (Missing missing : waiting) {
                 items.add(new Item(Position.min(missing.through, highest), new byte[0], 0, missing));

@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one stream's archive up to its watermark. Any thread may ask for positions, counts and sizes. {@link #read} and
  * {@link #readReverse} block, so only workers may call them, several at once.
+ *
+ * <p>A <i>copy</i> is a sequence of the archive's excerpts as they are stored, for the tier or a backup. A
+ * {@link Sieve} is a search's filter.
  */
 public interface ArchiveReader {
     /** W: the highest folded event id; {@link Position#ZERO} before the first fold. Never goes back. */

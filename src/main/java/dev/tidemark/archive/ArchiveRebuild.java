@@ -29,6 +29,8 @@ import java.util.function.LongConsumer;
  * pruned events. Every later waypoint, and the end of each copy, says how many events there should be by then. If there
  * are fewer, because a part was damaged or missing, the difference is archived as lost, so that readers get a gap.
  * Blocks; one thread.
+ *
+ * <p>A <i>hole</i> is a run of excerpts that the copy lacks, because they couldn't be read.
  */
 public final class ArchiveRebuild implements AutoCloseable {
     private final Archive archives;
@@ -67,9 +69,12 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** End of the last loss that was archived. */
     private Position lostThrough = Position.ZERO;
 
+    /** Events below this position are left out. */
     private final Position needed;
 
+    /** True once the excerpts that are left out at the beginning have ended. */
     private boolean begun;
+
     private boolean written;
     private long eventCount;
     private long lostCount;
@@ -298,8 +303,8 @@ public final class ArchiveRebuild implements AutoCloseable {
         // With an acceptance window, an entry id can lie above the ids of later events.
         Position entry = archive.entryOf(stripe, ordinals.first() - 1, compared);
         Position before = Position.max(compared, Position.min(entry, last));
-        Position behind = archive.entryOf(stripe, ordinals.last() + 1, compared);
-        Position end = behind.equals(Position.ZERO) ? through : Position.min(through, behind.previous());
+        Position nextEntry = archive.entryOf(stripe, ordinals.last() + 1, compared);
+        Position end = nextEntry.equals(Position.ZERO) ? through : Position.min(through, nextEntry.previous());
         missing(stripe, ordinals, true, Position.min(before, end.previous()), end);
         lostCount += ordinals.lostEvents();
     }

@@ -117,14 +117,14 @@ public final class CopiedPages {
 
     /** The offset after the last event at or below a position. Any records there belong to the next event. */
     private int offsetAfter(byte[] block, Position after) {
-        int behind = 0;
+        int afterEvent = 0;
         int at = load(excerpt, block, 0);
         while (at >= 0 && excerpt.compareKey(after) <= 0) {
-            behind = excerpt.hasEvents() ? at : behind;
+            afterEvent = excerpt.hasEvents() ? at : afterEvent;
             at = at < block.length ? load(excerpt, block, at) : -1;
         }
         // The event may lie inside an excerpt with several.
-        return at >= 0 && !excerpt.firstKey().isAfter(after) ? at - excerpt.length() : behind;
+        return at >= 0 && !excerpt.firstKey().isAfter(after) ? at - excerpt.length() : afterEvent;
     }
 
     /** Reads forward, see {@link ArchiveReader#read}. */

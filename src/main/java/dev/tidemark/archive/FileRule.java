@@ -9,8 +9,11 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 
 /**
- * Maps events to the numbers of their roll files, for code that keeps a copy of an archive. The numbers rise with time.
- * See {@link RollRule}.
+ * Finds the roll file of an event, for code outside this package that keeps a copy of an archive, such as the tier. A
+ * file's number is that of its day or hour, counted from 1970. This class is a public view of {@link RollRule}.
+ *
+ * <p>Usually an event's id begins with its time, and so determines the file. The ids of an adopted stream may be
+ * anything, so the time of the fold chooses the file there.
  */
 public final class FileRule {
     /** Stands for "no file". */
@@ -22,27 +25,40 @@ public final class FileRule {
         rule = RollRule.of(RollFiles.of(roll), generation);
     }
 
-    /** True if an id determines its file. Otherwise only {@link #fileAt} does. */
+    /**
+     * True if an event's id determines its file. False for an adopted stream, where only {@link #fileAt} can name the
+     * file.
+     */
     public boolean idsTellTime() {
         return rule.idsTellTime();
     }
 
+    /** The number of the day or hour in which an id lies. That is the event's file only if {@link #idsTellTime}. */
     public int fileOf(Position id) {
         return rule.files().cycleOf(id);
     }
 
-    /** The highest id in the file of an id. */
+    /**
+     * The highest possible id in the same day or hour as {@code id}; {@link Position#MAX} unless {@link #idsTellTime}.
+     */
     public Position endOfFile(Position id) {
         return rule.last(fileOf(id));
     }
 
-    /** The file in which the last part of a copy begins, from its {@link ArchiveCopy#end}; {@link #NONE} if that can't be read. */
+    /**
+     * The number of the roll file at the end of a copy, which is read from the text that {@link ArchiveCopy#end}
+     * returns. An archive is copied in batches, and this is the file in which the last batch began. {@link #NONE} if
+     * the text has no totals.
+     */
     public static int fileAt(String end) {
         ArchiveTotals totals = CleanClose.parse(end);
         return totals == null ? NONE : totals.cycle;
     }
 
-    /** The time by which retention judges a file with that last event, Unix milliseconds. */
+    /**
+     * The time from which retention counts a file's age, in Unix milliseconds. That is the time of the file's last
+     * event, {@code last}. For an adopted stream, it is the end of the file's day or hour.
+     */
     public long newestMs(int file, Position last) {
         return rule.newestTime(file, last).ms();
     }

@@ -18,7 +18,7 @@ import java.util.List;
  * have this order:
  *
  * <pre>
- *   1 note    the file {@code renamed} in the stream's folder gets both new records; fsynced. This commits the renaming
+ *   1 mark    the file {@code renamed} in the stream's folder gets both new records; fsynced. This commits the renaming
  *   2 create  the new stream's folder and record
  *   3 record  the history's record gets the new name
  *   4 move    the history's folder
@@ -29,6 +29,8 @@ import java.util.List;
  */
 final class Renaming {
     static final String MARKER = "renamed";
+
+    /** Index of the first step after the move, in {@link #steps}. */
     private static final int MOVED = 4;
 
     /** One step. Repeating it does no harm. */
@@ -61,21 +63,22 @@ final class Renaming {
 
     /** Finishes the renaming that a folder's marker file describes. */
     static void finish(Path root, Path folder) throws IOException {
-        Renaming noted;
+        Renaming marked;
         try {
-            JsonObject note = new JsonObject(Files.readString(folder.resolve(MARKER)));
-            noted = new Renaming(root, record(note, "history"), record(note, "next"));
+            JsonObject marker = new JsonObject(Files.readString(folder.resolve(MARKER)));
+            marked = new Renaming(root, record(marker, "history"), record(marker, "next"));
         } catch (DecodeException | ClassCastException e) {
             throw new IOException("its file " + MARKER + " can't be understood: " + e.getMessage(), e);
         }
-        List<Step> steps = noted.steps();
-        for (Step step : steps.subList(folder.equals(noted.to) ? MOVED : 1, steps.size())) {
+        List<Step> steps = marked.steps();
+        // The marker is written, so skip step 1. If the folder has moved already, only the last step is left.
+        for (Step step : steps.subList(folder.equals(marked.to) ? MOVED : 1, steps.size())) {
             step.run();
         }
     }
 
-    private static StreamRecord record(JsonObject note, String which) throws IOException {
-        return RecordText.parse(note.getJsonObject(which, new JsonObject()).encode());
+    private static StreamRecord record(JsonObject marker, String which) throws IOException {
+        return RecordText.parse(marker.getJsonObject(which, new JsonObject()).encode());
     }
 
     List<Step> steps() {
@@ -83,10 +86,10 @@ final class Renaming {
     }
 
     private void writeMarker() throws IOException {
-        JsonObject note = new JsonObject()
+        JsonObject marker = new JsonObject()
                 .put("history", new JsonObject(RecordText.file(history)))
                 .put("next", new JsonObject(RecordText.file(next)));
-        Disk.replace(from.resolve(MARKER), note.encodePrettily() + "\n", true);
+        Disk.replace(from.resolve(MARKER), marker.encodePrettily() + "\n", true);
     }
 
     private void create() throws IOException {

@@ -65,6 +65,7 @@ final class ArchivedStripes {
 
     private static OrdinalSet accounted(ArchiveAppender archive, int stripe, ArchivedOrdinals newest) {
         List<OrdinalRange> runs = OrdinalSet.of(newest.ranges()).ranges();
+        // Of all archived ordinals, subtract the runs that lie above a missing one. The rest are 1 to `through`.
         long through = archive.count().of(stripe).distinct();
         for (int i = runs.size() - 1; i >= 0 && runs.get(i).last() > through; i--) {
             through -= runs.get(i).count();
@@ -101,6 +102,7 @@ final class ArchivedStripes {
         Position start = scanStart(stream, archive);
         ArchivedOrdinals newest = archive.ordinalsAbove(start).getOrDefault(stripe, ArchivedOrdinals.NONE);
         OrdinalSet accounted = accounted(archive, stripe, newest);
+        // The ordinals that aren't archived yet although higher ones are. Their events lie after the position `after`.
         List<OrdinalRange> open = accounted.missingThrough(last);
         Position entry = open.isEmpty() ? newest.lastEntry() : archive.entryOf(stripe, accounted.through(), start);
         // After a loss, ids may have gone so far ahead that the event before the loss lies below the scanned part.

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Moves the sealed events of one stream from the live log to the archive, and then trims the live log. One cycle has these steps:
  *
  * <pre>
- *   0 prove   that the files on disk are still those that were written
+ *   0 verify  that the files on disk are still those that were written
  *   1 take    the next sealed slice above W, from memory, else from Redis
  *   2 check   ids rise, ordinals are gap-free or accounted for
  *   3 append  to the archive
@@ -47,9 +47,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If ordinals are missing in step 2, Redis is searched a second time. Events that neither memory nor Redis has are recorded as lost, and
  * the fold goes on. Runs on one of the {@link FoldWorkers}, which the archive's calls block.
+ *
+ * <p>The <i>safe mark</i> is the position up to which a required tier has the stream. A <i>turn</i> is the few slices
+ * that a stream may fold before the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has
+ * the event, or a record that the ordinal is void or lost. A <i>hole</i> is a run of missing ordinals.
  */
 class FoldCycle {
     private static final Logger LOG = LoggerFactory.getLogger(FoldCycle.class);
+
+    /** Number of entries of each stripe that {@link #lookAhead} reads. */
     private static final int LOOK_AHEAD = 500;
 
     private final FoldCallbacks keepers;
@@ -100,7 +106,7 @@ class FoldCycle {
                     return loadState(fold);
                 })
                 .compose(known -> HoleRepair.run(reader, fold))
-                .compose(mended -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
+                .compose(repaired -> foldAll(fold, fold.stream.snapshot().sealedThrough()))
                 .map(folded -> foldLossesAtEnd(fold))
                 .compose(folded -> trim(fold).transform(trimmed -> {
                     fold.trimEnded(trimmed.cause());
@@ -405,7 +411,7 @@ class FoldCycle {
             }
             return Future.succeededFuture();
         }
-        return loadLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(learnt -> {
+        return loadLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(mayIndexMore -> {
             Position below = trimBelow(fold, wanted);
             if (!fold.hasLiveBelow(below)) {
                 return Future.succeededFuture();
@@ -415,13 +421,14 @@ class FoldCycle {
             for (int s = 0; s < fold.stream.stripes(); s++) {
                 removed.add(trimmer.trim(fold.stream.stripe(s), below));
             }
-            if (!learnt) {
+            // No further trim follows, so the lane may fold another stream while Redis trims.
+            if (!mayIndexMore) {
                 fold.leaveLane();
             }
             return Future.join(removed).compose(all -> {
                 fold.trimmed(below, removed.stream().mapToLong(Future::result).sum());
                 return trims.inspectLiveLog(fold, below.previous())
-                        .compose(seen -> learnt ? trim(fold) : Future.succeededFuture());
+                        .compose(seen -> mayIndexMore ? trim(fold) : Future.succeededFuture());
             });
         });
     }

@@ -14,7 +14,6 @@ import java.util.function.Function;
  *
  * @param archives returns the archive of a stream, always the same object for one generation; called on the stream's
  *     lane
- * @param archives gives the archive of a stream, always the same object for the same incarnation; called on the fold/trim verticle
  * @param safe nothing above this mark is trimmed
  * @param prunable no archive file with an event above this mark is removed
  */

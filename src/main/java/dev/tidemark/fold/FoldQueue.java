@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Decides which stream a lane folds next. Urgent streams, for which a caller other than retention waits, come first.
  * Among equals, the stream with the oldest unfolded event wins. A stream that needs several turns is queued again after
  * each turn, as if its events were new. Owned by one lane.
+ *
+ * <p>A <i>turn</i> is the few slices that a stream may fold before the lane serves the next stream.
  */
 final class FoldQueue {
     /** Interval at which streams that are queued only for a trim are checked for new events. */

@@ -69,8 +69,13 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private final Set<StreamFold> trimming = new HashSet<>();
 
     private final int trimsMax;
+
+    /** True while {@link #startNext} runs its loop. */
     private boolean starting;
+
+    /** True while the lane runs its other tasks after a long cycle; see {@link #LONG_CYCLE_NS}. */
     private boolean isPausing;
+
     private volatile boolean stopped;
 
     FoldVerticle(FoldPorts ports, CallerContext callers, FoldMetrics metrics, int trimsMax) {
@@ -264,6 +269,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
                 stream.id(), id -> new StreamFold(stream, ports.archives().apply(id), this));
     }
 
+    /** Lets a caller wait for the stream's next cycle, and queues the stream if necessary. */
     private void join(StreamFold fold, Promise<Position> promise, boolean urgent) {
         if (fold.await(promise, urgent)) {
             queue.add(fold);
@@ -345,6 +351,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return forced.future();
     }
 
+    /** Finishes a cycle: publishes its status, completes the waiting callers, and starts the next stream. */
     private void ended(StreamFold fold, AsyncResult<Position> ended) {
         if (!trimming.remove(fold) && fold.state() != StreamFold.State.OUT_OF_TURN) {
             queue.ended();
@@ -393,9 +400,9 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, failures));
         String reason = String.valueOf(cause.getMessage());
         fold.failed(clock.wallMs(), reason, clock.monotonicNs() + backoffNs, cycle.overRetained(fold));
-        boolean liveLogAway =
+        boolean isRedisUnreachable =
                 cause instanceof LiveLogException known && known.kind().retryable();
-        if (failures == 1 && !liveLogAway) {
+        if (failures == 1 && !isRedisUnreachable) {
             LOG.error("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage(), cause);
         } else if (failures == 1) {
             LOG.warn("stream {} can't be folded; nothing is trimmed: {}", fold.stream.id(), cause.getMessage());

@@ -39,11 +39,11 @@ public final class FoldWorkers implements Folds, ArchivedState {
      * @param trimsMax most trims that one worker waits for while it folds other streams
      */
     public static FoldWorkers over(FoldPorts ports, CallerContext callers, int count, int trimsMax) {
-        FoldMetrics figures = new FoldMetrics();
+        FoldMetrics metrics = new FoldMetrics();
         List<FoldVerticle> lanes = IntStream.range(0, count)
-                .mapToObj(lane -> new FoldVerticle(ports, callers, figures, trimsMax))
+                .mapToObj(lane -> new FoldVerticle(ports, callers, metrics, trimsMax))
                 .toList();
-        return new FoldWorkers(lanes, figures);
+        return new FoldWorkers(lanes, metrics);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
         lanes.forEach(FoldVerticle::end);
     }
 
-    /** Copies the seam of a stream to Redis again, because its safe mark has moved. */
+    /** Copies the seam of a stream to Redis again, because the tier has more of the stream now. */
     public void copySeam(LiveStream stream) {
         of(stream.id()).copySeam(stream);
     }

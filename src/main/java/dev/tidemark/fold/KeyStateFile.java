@@ -22,6 +22,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * {"began":47,"owed":"1718000000123-4","uncounted_after":"1718000000100-0","may_go_on":true}
  * </pre>
+ *
+ * <p>The fields are those of {@link AdoptedKeyState}, which explains them.
  */
 final class KeyStateFile {
     private static final Logger LOG = LoggerFactory.getLogger(KeyStateFile.class);

@@ -55,9 +55,9 @@ final class LiveMerge {
         Future<Void> all = Future.succeededFuture();
         for (int i = 0; i < stream.stripes(); i++) {
             int stripe = i;
-            long behindMs = ArchivedStripes.idLagMs(stream, stream.snapshot(i).hasWindow());
+            long idLagMs = ArchivedStripes.idLagMs(stream, stream.snapshot(i).hasWindow());
             OrdinalSet known = accounted.get(i).copy();
-            all = all.compose(done -> read(stripe, after, behindMs, known));
+            all = all.compose(done -> read(stripe, after, idLagMs, known));
         }
         return all.map(done -> {
             ChunkBuilder chunk = new ChunkBuilder(stream.id().generation(), 0);
@@ -66,7 +66,7 @@ final class LiveMerge {
         });
     }
 
-    private Future<Void> read(int stripe, Position from, long behindMs, OrdinalSet known) {
+    private Future<Void> read(int stripe, Position from, long idLagMs, OrdinalSet known) {
         return reader.range(stream.stripe(stripe), from, Position.MAX, REDIS_PAGE)
                 .compose(page -> {
                     for (Event event : page.events()) {
@@ -84,9 +84,9 @@ final class LiveMerge {
                                     event.ordinal());
                         }
                     }
-                    boolean beyond = page.last().ms() - behindMs > through.ms();
+                    boolean beyond = page.last().ms() - idLagMs > through.ms();
                     return page.full() && !beyond
-                            ? read(stripe, page.last(), behindMs, known)
+                            ? read(stripe, page.last(), idLagMs, known)
                             : Future.succeededFuture();
                 });
     }

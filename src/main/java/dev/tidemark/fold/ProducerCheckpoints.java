@@ -26,6 +26,7 @@ final class ProducerCheckpoints {
     /** Fewest events between two checkpoints for each request in them. So checkpoints cost little compared with events. */
     static final int EVENTS_PER_REQUEST = 8;
 
+    /** The value of {@link #events} if the last checkpoint's position is unknown: large, but safe to add to. */
     private static final long UNKNOWN = Long.MAX_VALUE / 2;
 
     private final ArchiveAppender archive;
@@ -130,6 +131,7 @@ final class ProducerCheckpoints {
         histories.values().forEach(history -> history.expire(nowMs));
         long requests =
                 histories.values().stream().mapToLong(ProducerHistory::size).sum();
+        // A checkpoint must be small compared with the events since the last one. Less so if many slices must be read.
         return newFile ? requests > 0 : events >= (isFarBack ? 1 : EVENTS_PER_REQUEST) * requests;
     }
 

@@ -20,6 +20,10 @@ import java.util.stream.IntStream;
  *
  * <p>An event's id is never above its entry id. So if an entry id lies at or below the end of the slice, all earlier arrivals of the stripe
  * have ids at or below that end, too. They must be in this slice or an earlier one, or they are missing.
+ *
+ * <p>A <i>hole</i> is a run of ordinals whose events are lost. The <i>free ordinal</i> is one that a stripe skips when
+ * it opens, to stand for a possible loss. The fold is <i>refolding</i> while it searches for the events of lost archive
+ * files.
  */
 final class SliceCheck {
     private final StreamFold fold;
@@ -32,8 +36,12 @@ final class SliceCheck {
      */
     private final List<OrdinalSet> refused = new ArrayList<>();
 
+    /** The ordinals that the slice's own events mark as void, by stripe. */
     private final List<OrdinalSet> carried = new ArrayList<>();
+
+    /** By stripe, the highest ordinal up to which all must be accounted for once the slice is written. */
     private final long[] arrived;
+
     private final List<Loss> missing = new ArrayList<>();
 
     /**
@@ -111,6 +119,7 @@ final class SliceCheck {
                 .reduce(fold.lastArchived(stripe), Position::max);
         OrdinalSet explained = accounted.get(stripe).copy();
         explained.addAll(refused.get(stripe).ranges());
+        // Skip empty ranges, holes that are reported already, and the free ordinal.
         return explained.missingThrough(lastOrdinal).stream()
                 .filter(hole -> {
                     Loss known = memory.losses().withAnyOf(hole);
@@ -158,6 +167,7 @@ final class SliceCheck {
         return before;
     }
 
+    /** Adds a record to {@link #missing} for each ordinal of a stripe that is due and has no event. */
     private void account(int stripe) {
         List<Loss> known = fold.stream.snapshot(stripe).losses().all();
         for (Loss loss : known) {

@@ -63,6 +63,7 @@ public record StreamEnd(
                 .mapToObj(stripe ->
                         new Stripe(ArchivedStripes.archived(stream, archive, stripe), producers.requests(stripe)))
                 .toList();
+        // Read the newest event only if it may be a finish, or have a sequence.
         boolean isUnfinished =
                 stream.finish() == null && (stream.isIdle() || stream.snapshot().isOpen());
         Event newest = isUnfinished && !stream.isSequenced() ? null : ArchivedStripes.newest(archive);

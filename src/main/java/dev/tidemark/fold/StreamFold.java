@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The fold's state for one stream: its cycle, and what is known of its archive and live log. Only the stream's lane may
  * use it, except that any thread may read {@link #status}.
+ *
+ * <p>A <i>cycle</i> is one run of {@link FoldCycle}. A <i>turn</i> is the few slices that the stream may fold before
+ * the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has the event, or a record that the
+ * ordinal is void or lost. A <i>span</i> is a run of folded events in the {@link TrimIndex}.
  */
 final class StreamFold {
     /** Most events in a new span of the {@link TrimIndex}. */
@@ -27,6 +31,7 @@ final class StreamFold {
 
     /** The states of a cycle, in their order. A cycle may end in any of the last three. */
     enum State {
+        /** No cycle is running or queued. */
         RESTING,
         /** The stream waits for its turn. */
         QUEUED,
@@ -360,13 +365,13 @@ final class StreamFold {
      * queue: it isn't queued, or has just become urgent.
      */
     boolean await(Promise<Position> caller, boolean urgent) {
-        boolean needsPlace = state == State.RESTING || (state == State.QUEUED && urgent && !isUrgent);
+        boolean mustBeQueued = state == State.RESTING || (state == State.QUEUED && urgent && !isUrgent);
         isUrgent |= urgent;
         (isRunning() ? waitingForNext : waiting).add(caller);
         if (urgent) {
             hurry();
         }
-        return needsPlace;
+        return mustBeQueued;
     }
 
     void queued() {

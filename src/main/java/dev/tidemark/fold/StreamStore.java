@@ -120,6 +120,10 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
         return lacksFolder.getAsBoolean() ? onLane(stream, lacksFolder, young, folder) : folder.get();
     }
 
+    /**
+     * Submits {@code young} on the stream's lane if {@code isForQueue} holds there, and waits for its fsync. Runs
+     * {@code otherwise} if it doesn't.
+     */
     private Future<Void> onLane(
             StreamId stream,
             BooleanSupplier isForQueue,
@@ -238,9 +242,9 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
 
     @Override
     public Future<@Nullable AdoptedKeyState> keyState(LiveStream stream) {
-        String note = queue.catalog().keyState(stream.id());
+        String text = queue.catalog().keyState(stream.id());
         return queue.catalog().has(stream.id())
-                ? Future.<@Nullable AdoptedKeyState>succeededFuture(note.isEmpty() ? null : KeyStateFile.parse(note))
+                ? Future.<@Nullable AdoptedKeyState>succeededFuture(text.isEmpty() ? null : KeyStateFile.parse(text))
                 : folders.keyState(stream);
     }
 
@@ -252,7 +256,10 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
                 () -> folders.keyState(stream, keyState));
     }
 
-    /** Prepares a stream for a time without use; see {@link QueueChanges#rest}. Completes when its fold has nothing under way. */
+    /**
+     * Prepares a stream for a time without use; see {@link QueueChanges#prepareIdle}. Completes when its fold has
+     * nothing under way.
+     */
     public Future<Void> prepareIdle(StreamId stream, Position lostThrough) {
         return onLane(
                         stream,

@@ -3,7 +3,7 @@ package dev.tidemark.fold;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 
-/** The bounds that retention sets for a live log. Retention only decides; the fold/trim cycle trims, and never above W. */
+/** The bounds that retention sets for a live log. Retention only decides; the fold trims, and never above W. */
 @FunctionalInterface
 public interface TrimBounds {
     /** The part of a live log that retention wants to keep at a given time. */

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * An index of the folded events that are still in the live log, so that the fold finds the position of a trim without
  * asking Redis. It has one <i>span</i> for each run of events. The spans are rows in one array to save memory, because
  * each event of a slow stream is its own span. Owned by the stream's lane.
+ *
+ * <p>A <i>row</i> is here the four numbers of one span.
  */
 final class TrimIndex {
     private static final int SPANS_MAX = 512;

@@ -31,6 +31,7 @@ final class TrimPlanner {
         StreamSnapshot memory = fold.stream.snapshot();
         Position below = wanted.keepFrom();
         if (wanted.keepEvents() < memory.lastOrdinal()) {
+            // The last ordinal that exceeds the limit in events.
             long gone = memory.lastOrdinal() - wanted.keepEvents();
             Position firstKept = memory.positionOf(gone + 1);
             below = Position.max(
@@ -165,12 +166,14 @@ final class TrimPlanner {
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
         long oldest = fold.spans().oldestOrdinal();
         // A short live log is trimmed exactly, even if the first event to keep has left memory.
-        boolean isSought = fold.stream.stripes() == 1
+        boolean wantsExactTrim = fold.stream.stripes() == 1
                 && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
                 && gone > 0
                 && fold.stream.snapshot().positionOf(gone + 1) == null;
+        // Redis must be read if the index has no span, or if its oldest span ends too far above the trim's position or
+        // the live log's start.
         boolean unknown = oldest == 0
-                || (isSought && oldest > gone)
+                || (wantsExactTrim && oldest > gone)
                 || oldest > fold.liveFloorOrdinal() + Math.max(PAGE, wanted.slackEvents());
         if (!unknown || gone <= fold.liveFloorOrdinal() || fold.liveFloorOrdinal() >= fold.archivedOrdinal()) {
             return Future.succeededFuture(false);
@@ -185,7 +188,7 @@ final class TrimPlanner {
                         highest = page.full() ? Position.min(highest, page.last()) : highest;
                     }
                     for (Event event : pages.get(0).events()) {
-                        if (isSought && event.ordinal() == gone) {
+                        if (wantsExactTrim && event.ordinal() == gone) {
                             highest = event.entry();
                         }
                     }

@@ -27,7 +27,7 @@ public final class BackgroundWork {
     /** Interval of jobs that only detect rare faults, or clean up. */
     public static final long SELDOM_MS = 10_000;
 
-    private static final long VOUCH_MS = 5_000;
+    private static final long QUIET_REPEAT_MS = 5_000;
 
     /** Jobs with an interval up to this one may run early, so that they share a timer with other jobs. */
     private static final long SHARED_TIMER_MS_MAX = 1_000;
@@ -55,7 +55,7 @@ public final class BackgroundWork {
      */
     public void repeatQuietly(String what, Supplier<Future<Void>> write) {
         every(
-                VOUCH_MS,
+                QUIET_REPEAT_MS,
                 what,
                 () -> write.get().otherwise(failure -> {
                     LOG.debug("{}: {}", what, failure.getMessage());

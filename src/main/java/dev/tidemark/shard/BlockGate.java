@@ -15,6 +15,9 @@ import org.slf4j.event.Level;
  * Decides whether a shard may write packs and blocks. The first call begins their {@link StoredFormat}. Until the
  * format has begun, which an older node can prevent, events are written one by one. So no append waits for the format.
  * Any thread.
+ *
+ * <p>To <i>begin</i> a format is to store its marker, which locks older versions out. The gate is <i>open</i> from then
+ * on.
  */
 final class BlockGate {
     private static final Logger LOG = LoggerFactory.getLogger(BlockGate.class);

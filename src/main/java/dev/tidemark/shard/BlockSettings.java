@@ -37,6 +37,7 @@ public record BlockSettings(boolean inArchive, String pack, boolean ownRedis) {
             liveLog.packLongWhen(gate::isOpen);
         }
         if (hasBegun) {
+            // The first call begins to open the gate.
             var unused = gate.isOpen();
         }
     }

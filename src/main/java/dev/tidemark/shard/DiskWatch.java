@@ -56,12 +56,12 @@ public final class DiskWatch {
      * Number of checks between two attempts to shrink Redis's files while appends are refused. The first check makes
      * the first attempt.
      */
-    private static final int SHRINK_LOOKS = 600;
+    private static final int SHRINK_CHECKS = 600;
     /**
      * Number of checks between two attempts to shrink Redis's files, if Redis has freed {@link #SHRINK_BYTES} that its
      * files still hold.
      */
-    private static final int SHRINK_LOOKS_MIN = 3;
+    private static final int SHRINK_CHECKS_MIN = 3;
 
     private static final long SHRINK_BYTES = 4 << 20;
 
@@ -71,7 +71,7 @@ public final class DiskWatch {
      */
     private static final long SHORT_BYTES = 2 * RELIEF_BYTES;
     /** Number of checks without early trims after which new ones are logged again. */
-    private static final int CALM_LOOKS = 600;
+    private static final int CALM_CHECKS = 600;
 
     private static final String REMEDY = "enlarge the disk, remove other files from it, or delete streams"
             + " ('tidemark streams list --sort size' shows the largest)";
@@ -101,15 +101,20 @@ public final class DiskWatch {
     private @Nullable State fileSystemState;
 
     private long archiveTotalBytes;
+
+    /** True while appends are refused. */
     private boolean refusing;
+
     /**
      * Number of checks since the last attempt to shrink Redis's files. {@link #shrunkBytes} is Redis's memory at that
      * attempt.
      */
-    private int shrunkChecks = SHRINK_LOOKS;
+    private int shrunkChecks = SHRINK_CHECKS;
 
     private long shrunkBytes;
-    private int calmChecks = CALM_LOOKS;
+
+    /** Number of checks since early trims were last asked for. */
+    private int calmChecks = CALM_CHECKS;
 
     /** State of the disks. */
     public record State(Status status, String detail) {
@@ -263,7 +268,7 @@ public final class DiskWatch {
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
             updatePressure(file, free, free - needed, rewriteBytes);
             shrinkIfDue(file, free, rewriteBytes);
-            // With enough free room, only a burst between two looks is refused.
+            // With enough free room, only a burst between two checks is refused.
             String outlook = refusing
                     ? "appends go on when " + ((needed + RELIEF_BYTES) >> 20) + " MiB are free"
                     : "appends came too fast for the rest, so try again";
@@ -290,10 +295,10 @@ public final class DiskWatch {
     private void updatePressure(AppendOnlyFile file, long freeBytes, long spareBytes, long rewriteBytes) {
         if (rewriteBytes < SHRINK_BYTES || spareBytes >= SHORT_BYTES + rewriteBytes / 4) {
             pressure = DiskPressure.NONE;
-            calmChecks = Math.min(CALM_LOOKS, calmChecks + 1);
+            calmChecks = Math.min(CALM_CHECKS, calmChecks + 1);
             return;
         }
-        if (calmChecks == CALM_LOOKS) {
+        if (calmChecks == CALM_CHECKS) {
             LOG.warn(
                     "the disk of {} is short: archived events are trimmed from Redis early, and Redis writes its files"
                             + " anew. These have {} MiB, and {} MiB are free",
@@ -311,9 +316,11 @@ public final class DiskWatch {
      */
     private void shrinkIfDue(AppendOnlyFile file, long freeBytes, long rewriteBytes) {
         boolean isWanted = refusing || pressure != DiskPressure.NONE;
-        shrunkChecks = isWanted ? Math.min(SHRINK_LOOKS, shrunkChecks + 1) : SHRINK_LOOKS;
+        shrunkChecks = isWanted ? Math.min(SHRINK_CHECKS, shrunkChecks + 1) : SHRINK_CHECKS;
         long usedBytes = redisBytes.getAsLong();
         long heldBytes = usedBytes == 0 ? rewriteBytes : usedBytes;
+        // A rewrite is worthwhile if Redis holds clearly less than its files or than at the last attempt (holdsLess),
+        // or if the files would shrink to half (halves).
         boolean holdsLess = heldBytes + SHRINK_BYTES <= Math.max(shrunkBytes, rewriteBytes);
         boolean halves = heldBytes + Math.max(heldBytes, SHRINK_BYTES) <= rewriteBytes;
         // A small file that replaces a large one may use the space that is kept for deletions, because it frees more
@@ -323,8 +330,8 @@ public final class DiskWatch {
                 : DiskReserve.GROWTH_BYTES;
         boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + keptBytes;
         boolean isDue = refusing
-                ? shrunkChecks >= (holdsLess ? SHRINK_LOOKS_MIN : SHRINK_LOOKS)
-                : isWanted && halves && shrunkChecks >= SHRINK_LOOKS_MIN;
+                ? shrunkChecks >= (holdsLess ? SHRINK_CHECKS_MIN : SHRINK_CHECKS)
+                : isWanted && halves && shrunkChecks >= SHRINK_CHECKS_MIN;
         if (fits && isDue) {
             shrunkChecks = 0;
             shrunkBytes = heldBytes;

@@ -23,20 +23,20 @@ public final class FormatMarks implements FormatGate {
 
     private final Vertx vertx;
     private final Places places;
-    private final KeyedSerializer<Places> turns;
+    private final KeyedSerializer<Places> oneAtATime;
     private volatile int marked = 1;
 
     public FormatMarks(Vertx vertx, Places places) {
         this.vertx = vertx;
         this.places = places;
-        turns = new KeyedSerializer<>(CallerContext.of(vertx));
+        oneAtATime = new KeyedSerializer<>(CallerContext.of(vertx));
     }
 
     @Override
     public Future<Void> begin(int format) {
         return format <= marked
                 ? Future.succeededFuture()
-                : turns.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format))))
+                : oneAtATime.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format))))
                         .mapEmpty();
     }
 

@@ -5,6 +5,8 @@ import io.vertx.core.Future;
 /**
  * The order of the steps by which a cluster's shard passes its streams to the next owner. A new step needs a method in
  * {@link Ports}, a call here, and an implementation in {@link Shard}. Runs on the shard's context.
+ *
+ * <p>An owner's <i>claim</i> is here its hold on the shard's key prefix in Redis, which a failover can lose.
  */
 public final class HandOver {
     static final long QUIET_LOOK_MS = 10;

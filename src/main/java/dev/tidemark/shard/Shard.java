@@ -270,6 +270,10 @@ public final class Shard {
         }
     }
 
+    /**
+     * Erases the expired events of a stream's oldest long file, which can't be pruned while it has newer ones. Returns
+     * the time of the next check.
+     */
     private Future<Long> eraseOverdue(LiveStream stream) {
         if (interim().isPresent() || !opened.archive().longFiles().mayExist()) {
             return Future.succeededFuture(Long.MAX_VALUE);
@@ -389,9 +393,9 @@ public final class Shard {
             removals.tick();
             return Future.succeededFuture();
         });
-        Runnable endRest = storage.startIdling(lives, VertxLoops.of(loop));
+        Runnable endIdling = storage.startIdling(lives, VertxLoops.of(loop));
         steps.undoBy(() -> {
-            endRest.run();
+            endIdling.run();
             lives.stop();
             return work.ended();
         });
@@ -420,7 +424,7 @@ public final class Shard {
         streams.watchStorage(changed);
         streams.watchYoung(sweeper::track);
         sweeper.periodicJobs()
-                .forEach(beat -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", beat));
+                .forEach(job -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", job));
         work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", ageEraser::tick);
     }
 
@@ -462,10 +466,12 @@ public final class Shard {
                 .mapEmpty();
     }
 
+    /** True while a stripe has lost its connection to Redis, and isn't fenced yet. */
     private boolean isCutOff() {
         return streams.view().stream().anyMatch(KeeperStream::isCutOff);
     }
 
+    /** Completes once no stripe is cut off from Redis. Fails after {@code withinMs}. */
     private Future<Void> resumed(long withinMs) {
         if (!isCutOff()) {
             return Future.succeededFuture();

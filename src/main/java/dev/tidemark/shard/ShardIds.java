@@ -35,6 +35,9 @@ import org.slf4j.LoggerFactory;
  * Recovers and stores a shard's {@link IdReservation}. At the start, it finds out how far the previous owner's ids may
  * reach, and whether events may be lost. Afterwards it stores each reservation where the next owner finds it. Any
  * thread.
+ *
+ * <p>The <i>file of acknowledgements</i> ({@link AcknowledgedFile}) has a slot for each stripe, with its newest
+ * acknowledged entry. An opening stripe compares that entry with Redis, to detect a loss.
  */
 public final class ShardIds {
     private static final Logger LOG = LoggerFactory.getLogger(ShardIds.class);
@@ -105,8 +108,13 @@ public final class ShardIds {
     private final Store store;
     private final ReservationFile file;
     private final AcknowledgedFile acknowledged;
+
+    /** The newest event of all archives at the start. */
     private final Position archived;
+
+    /** The judgement of how the previous owner ended. */
     private final RecoveredState before;
+
     private final boolean lacksAcknowledgements;
 
     private volatile boolean hasReserved;
@@ -213,6 +221,7 @@ public final class ShardIds {
      */
     private void addSlots(StreamRecord stream) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
+            // Asking for a slot creates it.
             var unused = acknowledged.slot(new StripeId(stream.id(), i));
         }
     }
@@ -319,8 +328,8 @@ public final class ShardIds {
 
     private Future<Void> reserve(long highMs, long startMs) {
         return redisAtRisk()
-                .compose(holder -> vertx.executeBlocking(Executors.callable(() -> {
-                    file.write(before.running(highMs, startMs, holder), this::advance);
+                .compose(redisRun -> vertx.executeBlocking(Executors.callable(() -> {
+                    file.write(before.running(highMs, startMs, redisRun), this::advance);
                     acknowledged.reached(archived);
                     if (!hasReserved) {
                         AcceptedLoss.remove(opened.data());
@@ -352,7 +361,7 @@ public final class ShardIds {
     /** Writes the state of ids and frontiers to Redis, for the next owner. */
     Future<Void> handOver(Collection<KeeperStream> streams) {
         IdReservation.Stop stop = ids.handOver(streams);
-        return redisAtRisk().compose(holder -> store.writeToRedis(file.format(before.stopped(ids, stop, holder))));
+        return redisAtRisk().compose(redisRun -> store.writeToRedis(file.format(before.stopped(ids, stop, redisRun))));
     }
 
     /**

@@ -100,6 +100,7 @@ public final class FormatMark {
      * @throws IOException if a marker names a format that this version doesn't read
      */
     public static List<ObjectStore.Stored> checked(List<ObjectStore.Stored> listing) throws IOException {
+        // Throws if the format is too new.
         var unused = readable(formatOf(listing));
         return listing.stream()
                 .filter(object -> !NAME.matcher(object.name()).matches())

@@ -62,6 +62,7 @@ public final class ParallelRequests {
                 }
             } finally {
                 all.forEach(one -> one.cancel(false));
+                // Wait for the work that has begun. The time limit is never meant to be reached.
                 var unused = small.awaitTermination(1, TimeUnit.DAYS) && large.awaitTermination(1, TimeUnit.DAYS);
             }
         } catch (InterruptedException e) {

@@ -19,6 +19,8 @@ import java.util.stream.Stream;
  * owner/reserved_&lt;claim&gt;_&lt;number&gt;_&lt;moves&gt;_&lt;highMs&gt;_&lt;run&gt;.&lt;earlier run&gt;…
  * </pre>
  *
+ * <p>A shard has <i>left</i> a run once its owner has moved from there to another primary.
+ *
  * @param claim number of the writer's claim. It comes first, because the copy of an earlier owner may arrive late
  * @param number rises with each reservation. A Redis with a lower one has lost data
  * @param moves 0 unless the copy only announces a new run, and repeats an earlier number

@@ -11,6 +11,8 @@ import java.util.List;
 /**
  * Packs an archive's events after a position into a segment. The bytes are produced one block at a time, so little
  * memory is needed. Blocks; one thread at a time.
+ *
+ * <p>A <i>block</i> is here a part of a segment, with a run of the archive's excerpts; see {@link SegmentCodec}.
  */
 public final class SegmentPacker {
     /** Size of a block, unpacked. */
@@ -27,6 +29,8 @@ public final class SegmentPacker {
     private long length;
     private long checkpointBytes;
     private boolean ended;
+
+    /** True if an excerpt is itself a compressed block of events, which needs a newer format. */
     private boolean hasBlocks;
 
     public SegmentPacker(ArchiveCopy copy) {

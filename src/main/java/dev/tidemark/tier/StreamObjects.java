@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * The stream is written as the name of its folder on disk, with {@code !} for {@code %} and {@code ~}.
  *
+ * <p>An <i>epoch</i> is here the number of the claim under which the tier's owner has stored an object.
+ *
  * @param folder start of all names, up to and with the generation and a slash
  */
 public record StreamObjects(String folder) {

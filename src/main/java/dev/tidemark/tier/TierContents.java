@@ -53,6 +53,7 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
                 new Restore(store, restored -> {}).streams(listing, UnaryOperator.identity(), record -> 0)) {
             StreamObjects names = StreamObjects.of(stream.record().id());
             List<Stored> objects = new ArrayList<>();
+            // The folder of the stream's records, and that of its pruning markers. In each, the last name counts.
             for (String folder : List.of(StreamObjects.folderOf(names.record(0, 0)), names.pruned())) {
                 Stored last = lastInFolder.get(folder);
                 if (last != null) {
@@ -76,6 +77,8 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
 
     /** True if a store is a cluster's tier, or the folder of one of its shards. */
     public static boolean isOfCluster(ObjectStore store) throws IOException {
+        // A shard's folder shows in its newest claim, whose owner a cluster has appointed. The top of a cluster's tier
+        // has no owner, only the folder cluster/.
         return TierOwner.wasAppointed(store)
                 || (claims(store).isEmpty()
                         && !FormatMark.checked(store.list("cluster/")).isEmpty());
@@ -109,7 +112,8 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
         try {
             Segment segment = Segment.open(store, newest);
             long lost = ArchiveCopy.lost(segment.end());
-            return new ArchiveCount(segment.through(), Map.of(0, new StripeCount(lost, 0, 0, lost, 0)), 0);
+            // A StopMark compares only the watermark and the number of lost events, so all losses go into stripe 0.
+            return new ArchiveCount(segment.through(), Map.of(0, new StripeCount(/* lastOrdinal= */ lost, /* uncounted= */ 0, /* events= */ 0, lost, /* voided= */ 0)), 0);
         } catch (SegmentCodec.Damaged e) {
             // An end that matches no marker of a clean stop.
             return new ArchiveCount(Position.MAX, Map.of(), 0);

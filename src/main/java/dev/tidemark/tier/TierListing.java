@@ -12,6 +12,7 @@ public record TierListing(List<ObjectStore.Stored> objects, boolean sameLiveLog)
     /** Lists a tier of any kind, without the segments that its next owner would leave out. Blocks. */
     public static TierListing of(ObjectStore store) throws IOException {
         List<ObjectStore.Stored> claims = TierOwner.claims(store);
+        // Only a cluster's shard can have late segments of an earlier owner.
         if (!TierOwner.wasAppointed(claims)) {
             return of(store, false);
         }

@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A server that stops with everything uploaded adds a last claim, which holds a {@link StopMark}. Calls block; one
  * thread at a time.
+ *
+ * <p>Two epochs occur here. A claim's <i>epoch</i> is its number in this tier. The <i>shard's epoch</i> is the number
+ * that a cluster gives to the owner that it <i>appoints</i>, and is part of that server's name in the claim.
  */
 public final class TierOwner {
     private static final Logger LOG = LoggerFactory.getLogger(TierOwner.class);

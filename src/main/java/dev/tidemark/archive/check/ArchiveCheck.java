@@ -35,9 +35,11 @@ import org.jspecify.annotations.Nullable;
  * accounted for. Each file must continue the previous one, which reveals missing and swapped files, and those of other
  * streams. The check never writes, and doesn't use the queue library, which could write or repair. Blocks; one thread
  * at a time. Other threads may append meanwhile.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour.
  */
 public final class ArchiveCheck implements StreamCheck {
-    /** Excerpts that one call of {@link #next} looks at. */
+    /** Excerpts that one call of {@link #next} examines. */
     private static final int STEP_EXCERPTS = 50_000;
 
     private static final long STEP_BYTES = 16 << 20;
@@ -155,6 +157,7 @@ public final class ArchiveCheck implements StreamCheck {
         return start.cycle() < pruned.cycle;
     }
 
+    /** Reports the files that are unusable or have the wrong name, and drops the unusable ones from {@link #starts}. */
     private void judgeStarts() {
         starts.removeIf(start -> !start.isUsable() && isPruned(start));
         Set<Integer> there = new HashSet<>();
@@ -190,6 +193,7 @@ public final class ArchiveCheck implements StreamCheck {
         }
     }
 
+    /** Number of bytes that were checked so far. */
     private long position() {
         RollFileScan open = scan;
         return bytesOfEarlier + (open == null ? 0 : open.at);
@@ -202,6 +206,7 @@ public final class ArchiveCheck implements StreamCheck {
         }
     }
 
+    /** Number of the first excerpt of a long file's newest day; 0 in any other file. The earlier days were fsynced. */
     private long newestDay(CheckedFiles.Start start) throws IOException {
         EarlierDays days = new EarlierDays(folder.rule(), start.cycle());
         if (folder.rule().allowsLongFiles() && start.bytes() <= FrameRepair.FILE_BYTES_MAX) {

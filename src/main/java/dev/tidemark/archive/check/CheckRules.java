@@ -25,6 +25,10 @@ import java.util.function.Consumer;
  *
  * <p>A check must not share the mistakes of those who write and read archives. So it has its own rules, its own way through the files
  * ({@link RollFileScan}) and its own count of ordinals ({@link CheckedOrdinals}).
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>verified</i> part of an archive is known to have
+ * been intact and fsynced ({@link VerifiedEnd}); the messages call it proven. A fault there is damage. A later fault
+ * may be an unfinished write, and is only a note.
  */
 public final class CheckRules {
     /** Most findings of one kind that are reported for one file; the rest are only counted. */
@@ -35,9 +39,15 @@ public final class CheckRules {
     private final Consumer<Finding> findings;
 
     private final Map<Integer, CheckedOrdinals> ordinals = new TreeMap<>();
+
+    /** Number of findings of each kind in the current file. */
     private final Map<Kind, Integer> alike = new EnumMap<>(Kind.class);
+
     private final Set<Integer> unusable = new HashSet<>();
+
+    /** Cycles that the usable files belong to. */
     private Set<Integer> there = Set.of();
+
     private ArchiveTotals pruned = new ArchiveTotals();
     private int newest = RollFiles.NONE;
 
@@ -69,8 +79,13 @@ public final class CheckRules {
 
     // The file that is being read.
     private Start file = Start.unusable(0, false, "isn't there");
+
+    /** Number of the current file's first excerpt that isn't verified. */
     private long firstUnverified = Long.MAX_VALUE;
-    private boolean again;
+
+    /** True if the current file has the same cycle's content as the previous one. */
+    private boolean isDuplicateFile;
+
     /** True if no further event is reported for being later than the file's name. A long file has such events. */
     private boolean outOfRangeReported;
 
@@ -118,9 +133,9 @@ public final class CheckRules {
 
     /** Reports a file that can't be scanned at all. */
     void unusable(Start start, boolean isNewest) {
-        boolean neverProven = isNewest && verified.cycle() < start.cycle() && verified.by() != VerifiedEnd.By.SERVER;
-        Kind kind = start.unreadable() ? Kind.UNREADABLE : neverProven ? Kind.NOTE : Kind.DAMAGED;
-        String more = neverProven ? "; it was never proven to hold anything, and is made again" : "";
+        boolean neverVerified = isNewest && verified.cycle() < start.cycle() && verified.by() != VerifiedEnd.By.SERVER;
+        Kind kind = start.unreadable() ? Kind.UNREADABLE : neverVerified ? Kind.NOTE : Kind.DAMAGED;
+        String more = neverVerified ? "; it was never proven to hold anything, and is made again" : "";
         report(kind, start.cycle(), Position.ZERO, start.trouble() + more);
         unusable.add(start.cycle());
     }
@@ -146,7 +161,7 @@ public final class CheckRules {
     void begin(Start start, boolean forBlocks, Unforced unforced, Unforced newestDay) throws IOException {
         hasBlocks |= forBlocks;
         file = start;
-        again = before != RollFiles.NONE && before == start.content();
+        isDuplicateFile = before != RollFiles.NONE && before == start.content();
         outOfRangeReported =
                 start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
         firstUnverified = Long.MAX_VALUE;
@@ -158,7 +173,7 @@ public final class CheckRules {
             String what = "has another header than was written; what follows could still be read";
             reportHere(Kind.DAMAGED, Finding.NONE, last, what);
         }
-        if (again) {
+        if (isDuplicateFile) {
             report(Kind.REPEATED, file.cycle(), Position.ZERO, "holds again what " + name(beforeName) + " holds");
         }
     }
@@ -182,15 +197,15 @@ public final class CheckRules {
                     + scan.firstWrongOffset;
             reportHere(Kind.DAMAGED, scan.firstWrongOffset, last, what);
         }
-        boolean isProven = count <= firstUnverified;
-        if (!again) {
-            missingOrdinals(isProven);
+        boolean isVerified = count <= firstUnverified;
+        if (!isDuplicateFile) {
+            missingOrdinals(isVerified);
             if (file.content() == verified.cycle() && count < verified.count()) {
                 String what = "ends with " + count + " excerpts; " + verified.count() + " were proven";
                 report(Kind.MISSING, file.cycle(), last, what);
             }
         }
-        if (!isProven) {
+        if (!isVerified) {
             String closed = verified.by() == VerifiedEnd.By.NOBODY
                     ? "wasn't closed cleanly"
                     : "was written after the last clean stop";
@@ -199,11 +214,12 @@ public final class CheckRules {
             findings.accept(new Finding(Kind.NOTE, name(file.cycle()), firstUnverified, Position.ZERO, what));
         }
         reportRest();
-        if (!again) {
+        if (!isDuplicateFile) {
             passed();
         }
     }
 
+    /** Makes the current file the previous one. */
     private void passed() {
         before = file.content();
         beforeName = file.cycle();
@@ -212,11 +228,12 @@ public final class CheckRules {
     void unreadable(String trouble) {
         report(Kind.UNREADABLE, file.cycle(), last, trouble);
         hole = true;
+        // Any number of excerpts may be missing. Half the range leaves room for counting on.
         damagedSinceWaypoint = Long.MAX_VALUE / 2;
         passed();
     }
 
-    /** Compares the archive's end with the proven one. */
+    /** Compares the archive's end with the verified one. */
     void end() {
         if (last.isBefore(verified.last())) {
             boolean fileGone = verified.cycle() != RollFiles.NONE && !there.contains(verified.cycle());
@@ -247,15 +264,15 @@ public final class CheckRules {
     private void damaged(long number, String what) {
         hole = true;
         damagedSinceWaypoint++;
-        boolean isProven = number < firstUnverified;
+        boolean isVerified = number < firstUnverified;
         String where = last.equals(Position.ZERO) ? "" : "; behind event " + id(last);
-        String more = isProven ? "" : "; it was never proven, and is folded again";
-        reportHere(isProven ? Kind.DAMAGED : Kind.NOTE, number, last, what + where + more);
+        String more = isVerified ? "" : "; it was never proven, and is folded again";
+        reportHere(isVerified ? Kind.DAMAGED : Kind.NOTE, number, last, what + where + more);
     }
 
     void excerpt(RollFileScan scan) {
         Excerpt excerpt = scan.excerpt;
-        if (again) {
+        if (isDuplicateFile) {
             return;
         }
         if (scan.number == 0 && !excerpt.isWaypoint()) {
@@ -322,12 +339,12 @@ public final class CheckRules {
         }
     }
 
-    private void missingOrdinals(boolean isProven) {
+    private void missingOrdinals(boolean isVerified) {
         ordinals.forEach((stripe, checked) -> {
             for (OrdinalRange range : checked.takeMissing()) {
                 if (!hole) {
                     String what = "ordinals " + range + " of stripe " + stripe + " have neither an event nor a gap";
-                    reportHere(isProven ? Kind.ORDINALS : Kind.NOTE, Finding.NONE, last, what);
+                    reportHere(isVerified ? Kind.ORDINALS : Kind.NOTE, Finding.NONE, last, what);
                 }
             }
         });
@@ -337,9 +354,9 @@ public final class CheckRules {
 
     private void waypoint(long number, Excerpt waypoint) {
         if (number == 0) {
-            head(waypoint);
+            firstWaypoint(waypoint);
         } else {
-            inner(number, waypoint);
+            laterWaypoint(number, waypoint);
         }
         boolean known = waypoint.compareKey(last) == 0 && waypoint.eventsBefore() == events;
         if (repeated) {
@@ -356,7 +373,7 @@ public final class CheckRules {
         damagedSinceWaypoint = 0;
     }
 
-    private void inner(long number, Excerpt waypoint) {
+    private void laterWaypoint(long number, Excerpt waypoint) {
         String who = "the waypoint in excerpt " + number;
         if (waypoint.compareKey(last) != 0 && !(hole && waypoint.compareKey(last) > 0)) {
             String what = " stands behind " + id(waypoint.key()) + "; what was read ends at " + id(last);
@@ -367,13 +384,16 @@ public final class CheckRules {
         }
     }
 
+    /**
+     * True if a waypoint's count of events differs from ours by more than the damage since the last waypoint explains.
+     */
     private boolean isMiscounted(Excerpt waypoint) {
         long more = waypoint.eventsBefore() - events;
         return more < 0 || (more > damagedSinceWaypoint && !(hasBlocks && damagedSinceWaypoint > 0));
     }
 
     /** Compares the waypoint at the start of a file with everything before it. */
-    private void head(Excerpt waypoint) {
+    private void firstWaypoint(Excerpt waypoint) {
         int expected = waypoint.fileBefore();
         long lost = Math.max(0, waypoint.eventsBefore() - events);
         String lostEvents = lost + " events behind " + id(last) + ", up to " + id(waypoint.key());
@@ -405,6 +425,10 @@ public final class CheckRules {
         }
     }
 
+    /**
+     * Reports the events before the oldest file, as pruned or missing. {@code expected} is the cycle of the file before
+     * it.
+     */
     private void oldest(Excerpt waypoint, int expected) {
         boolean isPruned = expected < pruned.cycle;
         long gone = waypoint.eventsBefore() - (isPruned ? 0 : pruned.events);

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cheap check of an archive's folder. It reads only the head of each file, whose waypoint names the previous file,
- * and so finds missing files. A check continues where the last one ended, as long as the older files are the same.
- * Blocks.
+ * A cheap check of an archive's folder. It reads only the <i>head</i> of each file: its header and first waypoint. That
+ * waypoint names the previous file, which reveals missing files. A <i>cycle</i> is the number of a file's day or hour.
+ * A check continues where the last one ended, as long as the older files are the same. Blocks.
  */
 public final class QuickCheck {
     private final ArchiveFolder folder;
@@ -50,7 +50,7 @@ public final class QuickCheck {
         public static final Result NONE =
                 new Result(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0, 0);
 
-        /** A folder with faults is read from its start again, because a file may have been mended. */
+        /** A folder with faults is read from its start again, because a file may have been repaired. */
         private boolean continuesWith(int[] cycles) {
             return (isUnfinished || !hasFaults) && files == hash(cycles, through);
         }
@@ -62,7 +62,7 @@ public final class QuickCheck {
     }
 
     /**
-     * Checks the folder, and reports faults to {@code troubles}.
+     * Checks the folder, and reports faults to {@code faults}.
      *
      * @param before result of the last check
      * @param changedMs time of the folder's last change
@@ -76,6 +76,7 @@ public final class QuickCheck {
             ArchiveFaults faults,
             StreamId stream) {
         ArchiveView view = views.get();
+        // A hash of the folder's time and of the newest file that readers see.
         long changed = changedMs * 31 + (view == null ? RollFiles.NONE : view.end().cycle);
         if (changed == before.changed && (!before.isUnfinished || budget.isEmpty())) {
             return before;

@@ -19,6 +19,9 @@ import java.util.Arrays;
  * thread.
  *
  * <p>It has nothing in common with {@link ExcerptReader}, so that a check doesn't share a reader's mistakes.
+ *
+ * <p>The queue library is Chronicle Queue. It writes a 4-byte word with a length before each excerpt, so these words
+ * form a chain. The file's <i>index</i> has the offset of every n-th excerpt, in pages that lie between the excerpts.
  */
 final class RollFileScan implements AutoCloseable {
     /** Results of a read. */
@@ -56,7 +59,7 @@ final class RollFileScan implements AutoCloseable {
     long number = -1;
     /** Number of the next excerpt. At the end that is the number of excerpts in the file. */
     long next;
-    /** Byte at which the last find begins. */
+    /** Byte at which the result of the last read begins. */
     long offset;
     /** Byte up to which the file was read. */
     long at;
@@ -114,8 +117,8 @@ final class RollFileScan implements AutoCloseable {
     }
 
     /**
-     * The lowest number from which the excerpts before the last place of the index span no more than a distance; see {@link Excerpt#span}.
-     * Something unreadable counts as 1. Leaves the scan anywhere.
+     * The lowest number from which the excerpts before the last entry of the index span no more than a distance; see
+     * {@link Excerpt#span}. Something unreadable counts as 1. Leaves the scan anywhere.
      */
     long beforeLastKnown(int distance) throws IOException {
         long left = distance;

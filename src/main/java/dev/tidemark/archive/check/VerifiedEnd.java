@@ -12,13 +12,13 @@ import java.nio.file.Path;
  * The end of the part of an archive that is known to have been intact and fsynced. A fault in that part is damage. A
  * fault after it may just be an unfinished write.
  *
- * @param by source of the proof
- * @param cycle file of the last excerpt that is proven, or {@link RollFiles#NONE}
- * @param count excerpts of that file that are proven
- * @param last the last event that is proven
+ * @param by source of this knowledge
+ * @param cycle file of the last excerpt that is verified, or {@link RollFiles#NONE}
+ * @param count excerpts of that file that are verified
+ * @param last the last event that is verified
  */
 public record VerifiedEnd(By by, int cycle, long count, Position last) {
-    /** Sources of a proof. */
+    /** Sources from which the end is known. */
     enum By {
         /** No source: the archive was never closed cleanly, or the marker is gone. */
         NOBODY,

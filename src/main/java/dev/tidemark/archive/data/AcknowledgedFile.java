@@ -29,7 +29,7 @@ import java.util.Map;
 public final class AcknowledgedFile implements AutoCloseable {
     private static final long FORMAT = 0x7469_6465_6163_6b31L;
     private static final int SLOT = 32;
-    /** Slots in a block. */
+    /** Slots in a block, which is here the part of the file that one mapping covers. */
     private static final int SLOTS = 4_096;
 
     private static final int BLOCK = SLOTS * SLOT;

@@ -184,6 +184,7 @@ public final class DataDirectory implements AutoCloseable {
             throw usedHere(path);
         }
         try {
+            // Throws if the directory has a newer format.
             IdFile unused = IdFile.read(path.resolve(ID));
             return new Reading(path, lock(path, true));
         } catch (NoSuchFileException e) {

@@ -34,6 +34,7 @@ public final class ReservationFile {
     /** True if the text came from another data directory. */
     private boolean restored;
 
+    /** False once writes are no longer fsynced; see {@link #restore}. */
     private boolean forced = true;
 
     private volatile Progress progress = Progress.NONE;
@@ -95,7 +96,7 @@ public final class ReservationFile {
      * The marks by which a single server compares its directory with an external Redis. Older versions drop them. Each is 0 if unknown.
      *
      * @param writes rises with each write of this file; Redis gets it afterwards
-     * @param beat the last beat that Redis had confirmed
+     * @param beat the last heartbeat, a periodic write of the server, that Redis had confirmed
      * @param start the mark that the writer's start has left in Redis
      */
     public record Progress(long writes, long beat, long start) {

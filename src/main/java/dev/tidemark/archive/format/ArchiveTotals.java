@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Running totals of everything that was ever archived, up to one point in the files. Mutable: the appending thread or a
  * reader updates its own object with each excerpt. Waypoints store the totals, and so carry them from file to file.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour.
  */
 public final class ArchiveTotals {
     /** File of the last excerpt, or {@link RollFiles#NONE}. */
@@ -98,6 +100,7 @@ public final class ArchiveTotals {
         return stripes().values().stream().mapToLong(part).sum();
     }
 
+    /** Replaces the counts of all stripes. */
     public void take(Map<Integer, StripeCount> counts) {
         stripes.clear();
         counts.forEach((stripe, count) -> counter(stripe).before = count);

@@ -47,6 +47,7 @@ public final class Blanking {
             codec.block(of(original.rows(block)));
         }
         Excerpt blanked = new Excerpt();
+        // Parse the new bytes. This throws if they aren't a valid excerpt.
         var unused = blanked.load(codec.bytes(), 0);
         compare(original, blanked);
         return blanked;

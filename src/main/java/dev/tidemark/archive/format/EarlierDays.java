@@ -3,6 +3,8 @@ package dev.tidemark.archive.format;
 /**
  * Finds the part of a long file that a power loss can't have torn. Each day begins with an fsync, so a readable event
  * shows that all earlier days were fsynced. One thread.
+ *
+ * <p>A <i>cycle</i> is the number of a day. The file's cycle is its first day.
  */
 public final class EarlierDays {
     private final RollRule rule;

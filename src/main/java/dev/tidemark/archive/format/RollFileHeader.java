@@ -15,11 +15,11 @@ import java.util.List;
  * Reads a roll file's header and index without the queue library. A file with a bad header must be kept from the
  * library: it waits for a file that seems unfinished, and with a damaged one it fails, or replaces the file with an
  * empty one. The index has the offset of every 256th excerpt, or of every 16th in a file that was made for blocks. The
- * code calls such an offset a <i>place</i>.
+ * queue library is Chronicle Queue.
  *
  * <pre>
  *   0x40 position of the last excerpt     0xf0 first level: positions of pages, 8 bytes each
- *   page: head of 4 bytes, name and type; at a multiple of 8 capacity and count, then {@value #PAGE_ENTRIES} places of 8 bytes
+ *   page: length word of 4 bytes, name and type; at a multiple of 8 capacity and count, then {@value #PAGE_ENTRIES} offsets of 8 bytes
  * </pre>
  */
 public final class RollFileHeader {
@@ -77,7 +77,7 @@ public final class RollFileHeader {
     /** The bytes from {@link #SPACING_AT} on in which the start of a file for blocks differs. */
     private static final byte[] FOR_BLOCKS = HexFormat.of().parseHex("a110cb696e64657832496e6465788f8f");
 
-    // The heads of the index's lists, up to capacity and count.
+    // The fixed bytes that begin the index's first level and its pages (their heads), up to capacity and count.
     private static final byte[] FIRST_LEVEL_HEAD =
             HexFormat.of().parseHex("24800040b90b696e64657832696e6465788e01000000008d");
     private static final byte[] PAGE_HEAD = HexFormat.of().parseHex("18800040b905696e6465788d");
@@ -101,6 +101,7 @@ public final class RollFileHeader {
         this.channel = channel;
         size = channel.size();
         ByteBuffer first = read(0, LENGTH_MAX);
+        // Read the whole first level of the index only if it is in use beyond the first bytes.
         boolean goesOn = first.limit() == LENGTH_MAX && first.getLong(LENGTH_MAX - 8) != 0;
         start = goesOn ? read(0, PAGES_AT + 8 * PAGES_MAX) : first;
         pages = new long[Math.max(0, start.limit() - PAGES_AT) / 8];
@@ -143,12 +144,12 @@ public final class RollFileHeader {
      */
     public static ByteBuffer image(List<Integer> excerpts) {
         int last = excerpts.size() - 1;
-        long lastPlace = excerpts.get(last);
+        long lastAt = excerpts.get(last);
         int slots = last / SPACING_OF_BLOCKS + 1;
         int page = PAGES_AT + 8 * PAGES_MAX;
         ByteBuffer image = ByteBuffer.allocate(FIRST_EXCERPT_AT).order(ByteOrder.nativeOrder());
         image.put(KNOWN).put(SPACING_AT, FOR_BLOCKS);
-        image.putLong(WRITE_POSITION_AT, lastPlace).putLong(WRITE_POSITION_AT + 8, lastPlace << 32 | last);
+        image.putLong(WRITE_POSITION_AT, lastAt).putLong(WRITE_POSITION_AT + 8, lastAt << 32 | last);
         image.putLong(LAST_INDEX_AT, (long) slots * SPACING_OF_BLOCKS);
         image.put(FIRST_LEVEL_HEAD).putLong(PAGES_MAX).putLong(1).putLong(page);
         image.position(page).put(PADDED_PAGE_HEAD).putLong(PAGE_ENTRIES).putLong(slots);
@@ -166,8 +167,8 @@ public final class RollFileHeader {
     /** Number of excerpts, by the header; 0 if its two fields about the last one disagree. */
     public long count() {
         long last = lastOffset();
-        long placeAndNumber = start.limit() < WRITE_POSITION_END ? 0 : start.getLong(WRITE_POSITION_AT + 8);
-        return last >= FIRST_EXCERPT_AT && placeAndNumber >>> 32 == last ? (placeAndNumber & 0xffff_ffffL) + 1 : 0;
+        long offsetAndNumber = start.limit() < WRITE_POSITION_END ? 0 : start.getLong(WRITE_POSITION_AT + 8);
+        return last >= FIRST_EXCERPT_AT && offsetAndNumber >>> 32 == last ? (offsetAndNumber & 0xffff_ffffL) + 1 : 0;
     }
 
     public Verdict verdict() throws IOException {
@@ -180,6 +181,7 @@ public final class RollFileHeader {
         if (!ready || length < LENGTH_MIN || length > Math.min(start.limit(), LENGTH_MAX) - 4 || !hasType()) {
             return Verdict.BAD;
         }
+        // Compare everything but the fields that change: write position, spacing and last index.
         if (!isKnown(0, WRITE_POSITION_AT)
                 || !isKnown(WRITE_POSITION_END, SPACING_AT)
                 || !isKnown(SPACING_AT + (spacing == SPACING ? 0 : FOR_BLOCKS.length), LAST_INDEX_AT)
@@ -232,11 +234,11 @@ public final class RollFileHeader {
     /**
      * True if header and index name this excerpt as the file's last one, and the library can append with that index.
      */
-    public boolean endsWith(long number, long place) throws IOException {
+    public boolean endsWith(long number, long offset) throws IOException {
         long indexed = number - number % spacing;
-        return lastOffset() == place
+        return lastOffset() == offset
                 && start.limit() >= LAST_INDEX_END
-                && start.getLong(WRITE_POSITION_AT + 8) == (place << 32 | number)
+                && start.getLong(WRITE_POSITION_AT + 8) == (offset << 32 | number)
                 && start.getLong(LAST_INDEX_AT) == indexed + spacing
                 && lastKnown() == indexed
                 && hasHeadsFor(indexed / spacing);
@@ -271,8 +273,8 @@ public final class RollFileHeader {
         long slot = number / spacing;
         int at = (int) (slot % PAGE_ENTRIES) * 8;
         ByteBuffer ofPage = slot / PAGE_ENTRIES < pages.length ? offsets((int) (slot / PAGE_ENTRIES)) : NO_OFFSETS;
-        long place = at + 8 <= ofPage.limit() ? ofPage.getLong(at) : 0;
-        return isInside(place) ? place : 0;
+        long offset = at + 8 <= ofPage.limit() ? ofPage.getLong(at) : 0;
+        return isInside(offset) ? offset : 0;
     }
 
     /** The number of the last excerpt in the index, a multiple of {@link #spacing}; 0 if there is none. */
@@ -280,8 +282,8 @@ public final class RollFileHeader {
         for (int page = pages.length - 1; page >= 0; page--) {
             ByteBuffer ofPage = offsets(page);
             for (int at = ofPage.limit() / 8 * 8 - 8; at >= 0; at -= 8) {
-                long place = ofPage.getLong(at);
-                if (place != 0 && isInside(place)) {
+                long offset = ofPage.getLong(at);
+                if (offset != 0 && isInside(offset)) {
                     return ((long) page * PAGE_ENTRIES + at / 8) * spacing;
                 }
             }

@@ -8,6 +8,8 @@ import dev.tidemark.event.id.Position;
  * A long file has those of later days too. Ids of adopted streams may be counters or lie in the year 2099, so the time
  * of the fold decides there. Either way, ids rise through all files, and each file begins with the last id before it.
  *
+ * <p>A <i>cycle</i> is the number of a day or hour, counted from 1970. A file is named by its first cycle.
+ *
  * @param idsTellTime true if the id decides, false if the time of the fold does
  */
 public record RollRule(RollFiles files, boolean idsTellTime) {

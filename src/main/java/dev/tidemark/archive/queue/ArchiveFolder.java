@@ -16,7 +16,11 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The folder of one generation of a stream: lists, checks, replaces and removes its roll files. All calls block. */
+/**
+ * The folder of one generation of a stream: lists, checks, replaces and removes its roll files. All calls block.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. The queue library is Chronicle Queue.
+ */
 public final class ArchiveFolder {
     public static final String DAMAGED = ".damaged";
 
@@ -143,7 +147,8 @@ public final class ArchiveFolder {
     public boolean repairHeaders(int[] cycles) {
         boolean hasChanged = false;
         for (int i = 0; i < cycles.length && rule.allowsLongFiles(); i++) {
-            // A reader checks the other files, so that years of daily files cost nothing here.
+            // Check the oldest file, the newest, and each that may be long because the next day has no file. Readers
+            // check the others, so that years of daily files cost nothing here.
             boolean isDue = i == 0 || i == cycles.length - 1 || cycles[i + 1] > cycles[i] + 1;
             if (isDue && FrameChecks.excerptsOfLong(this, cycles[i]) == FrameChecks.UNCLEAR) {
                 hasChanged |= repairFrames(cycles[i]);

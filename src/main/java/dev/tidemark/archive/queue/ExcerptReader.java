@@ -10,6 +10,9 @@ import java.util.function.Predicate;
  * Reads excerpts by file and number. Sequential reads are cheap. The reader never moves to another file by itself.
  * Damage is returned as a {@link Found}, while an error of the system throws an {@link ArchiveException}. One thread at
  * a time.
+ *
+ * <p>A file is named by its <i>cycle</i>, the number of its day or hour. A <i>hole</i> is a run of unreadable excerpts.
+ * The file's <i>index</i> has the offset of every n-th excerpt, so a read can resume after a hole.
  */
 public abstract class ExcerptReader {
     /** Results of a read. */

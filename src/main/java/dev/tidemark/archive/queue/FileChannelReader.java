@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Reads a few excerpts with ordinary file reads, because the queue library needs milliseconds to open an archive. This
  * reader handles no damage: at anything unexpected it throws {@link Unclear}, and the caller falls back to the library.
  * One thread; must be closed.
+ *
+ * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. A file's
+ * <i>index</i> has the offset of every n-th excerpt, in pages that lie between the excerpts.
  */
 public final class FileChannelReader extends ExcerptReader implements AutoCloseable {
     /** Signals that the files have something unexpected, so the caller must use the queue library. */
@@ -108,14 +111,14 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         ArchiveTotals found = new ArchiveTotals();
         found.cycle = cycle;
         try (FileChannelReader reader = new FileChannelReader(folder, bound, excerptBytesMax)) {
-            long lastPlace = reader.enter(cycle).lastOffset();
-            expect(lastPlace <= SMALL_FILE_BYTES);
+            long lastOffset = reader.enter(cycle).lastOffset();
+            expect(lastOffset <= SMALL_FILE_BYTES);
             do {
                 expect(reader.read(cycle, found.count) == Found.EXCERPT
                         && reader.excerpt.mayFollow(found.last)
                         && reader.excerpt.compareKey(through) <= 0);
                 found.read(reader.excerpt, reader.end);
-            } while (reader.at < lastPlace);
+            } while (reader.at < lastOffset);
             bound.count = found.count;
             bound.last = found.last;
             expect(found.count > 1 && reader.verifiedEnd() == found.end);
@@ -171,6 +174,10 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         return walkOn(index, wanted);
     }
 
+    /**
+     * Steps from {@link #at} to an excerpt, over any pages of the index. False if an older file ends before that
+     * excerpt.
+     */
     private boolean walkOn(RollFileHeader index, long wanted) throws IOException {
         while (true) {
             int word = word(at);
@@ -195,32 +202,32 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         return aligned(page + Integer.BYTES + word(page) - META_DATA);
     }
 
-    private static long aligned(long place) {
-        return (place + 3) & ~3L;
+    private static long aligned(long offset) {
+        return (offset + 3) & ~3L;
     }
 
-    private boolean isInWindow(long place, int length) {
-        return place >= windowAt && place + length <= windowAt + window.limit();
+    private boolean isInWindow(long offset, int length) {
+        return offset >= windowAt && offset + length <= windowAt + window.limit();
     }
 
-    private int word(long place) throws IOException {
-        if (!isInWindow(place, Integer.BYTES)) {
-            windowAt = place;
-            expect(Objects.requireNonNull(channel).read(window.clear(), place) >= Integer.BYTES);
+    private int word(long offset) throws IOException {
+        if (!isInWindow(offset, Integer.BYTES)) {
+            windowAt = offset;
+            expect(Objects.requireNonNull(channel).read(window.clear(), offset) >= Integer.BYTES);
             window.flip();
         }
-        return window.getInt((int) (place - windowAt));
+        return window.getInt((int) (offset - windowAt));
     }
 
-    private void copy(long place, byte[] to, int length) throws IOException {
-        if (isInWindow(place, length)) {
-            window.get((int) (place - windowAt), to, 0, length);
+    private void copy(long offset, byte[] to, int length) throws IOException {
+        if (isInWindow(offset, length)) {
+            window.get((int) (offset - windowAt), to, 0, length);
             return;
         }
         // In pieces, because the JDK keeps a buffer of that size off the heap for each thread.
         for (int done = 0; done < length; ) {
             int read = Objects.requireNonNull(channel)
-                    .read(ByteBuffer.wrap(to, done, Math.min(length - done, 8 * WINDOW_BYTES)), place + done);
+                    .read(ByteBuffer.wrap(to, done, Math.min(length - done, 8 * WINDOW_BYTES)), offset + done);
             expect(read > 0);
             done += read;
         }

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * one, or be continued by the next. Any thread.
  */
 public final class FileHeads {
+    /** The facts from a file's first waypoint. */
     private record Head(Position lastBefore, boolean isOwn) {}
 
     private final ArchiveFolder folder;
@@ -65,6 +66,7 @@ public final class FileHeads {
         return reader.readAny(cycle, 0) == Found.EXCERPT && reader.excerpt().isWaypoint();
     }
 
+    /** True if a file whose waypoint has no generation continues the previous file, or is continued by the next. */
     private boolean fits(int cycle, Position lastBefore, int fileBefore, RollFileReader reader) {
         Position before = fileBefore == RollFiles.NONE ? null : last(fileBefore, reader);
         if (before == null || before.equals(lastBefore)) {

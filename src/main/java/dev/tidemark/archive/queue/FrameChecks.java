@@ -14,6 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Decides when a long file needs a {@link FrameRepair}, while an archive's files are open. A repair reads the whole file. So it runs once
  * before a reader relies on the file's index, and again where a read fails. Appends and reads at the file's end need none. Any thread.
+ *
+ * <p>That repair rebuilds the header, the index and the length words (frames) by which the queue library, Chronicle
+ * Queue, finds a file's excerpts. A <i>cycle</i> is the number of a file's first day.
  */
 final class FrameChecks {
     /** The result of {@link #excerptsOfLong} for a file that is clearly not long. */
@@ -36,6 +39,7 @@ final class FrameChecks {
     /** Repairs the file if that is due. Call this before the library seeks an excerpt through the index. */
     void beforeMove(int cycle, long number) {
         long unchecked = unchecked(cycle);
+        // A read in the file's first group, or in its last two, needs no repair first.
         if (unchecked == UNCLEAR || (number >= GROUP && number < unchecked - 2 * GROUP)) {
             var unused = repair(cycle);
         }

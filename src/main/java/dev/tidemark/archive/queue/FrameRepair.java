@@ -26,6 +26,8 @@ import java.util.TreeMap;
  * excerpts, and the words that differ are overwritten in place. Good excerpts keep their offsets and numbers, so
  * readers and the writer continue as before. Each lost excerpt gets a frame too, and is then an ordinary damaged one.
  * An interrupted repair can be repeated. Blocks; nothing may be appended meanwhile.
+ *
+ * <p>The queue library is Chronicle Queue. A file's <i>index</i> has the offset of every 16th excerpt.
  */
 public final class FrameRepair {
     /** Size of the filler that keeps the number of a lost excerpt. */
@@ -126,9 +128,9 @@ public final class FrameRepair {
         if (framed > 0 && (isGood(framed) || (at == lastOffset && count > 0))) {
             return isGood(framed) ? framed : -1;
         }
-        for (int place = at + 2 * FRAME_BYTES; place <= lastOffset; place += FRAME_BYTES) {
-            if (isGood(place)) {
-                return place;
+        for (int offset = at + 2 * FRAME_BYTES; offset <= lastOffset; offset += FRAME_BYTES) {
+            if (isGood(offset)) {
+                return offset;
             }
         }
         return -1;
@@ -138,8 +140,8 @@ public final class FrameRepair {
      * True if a valid excerpt that may come next begins at an offset, whatever its frame says. {@link #excerpt} then
      * has it.
      */
-    private boolean isGood(int place) throws IOException {
-        int start = place + FRAME_BYTES;
+    private boolean isGood(int offset) throws IOException {
+        int start = offset + FRAME_BYTES;
         if (!has(start + ExcerptCodec.HEAD_BYTES)) {
             return false;
         }
@@ -202,21 +204,23 @@ public final class FrameRepair {
         return end;
     }
 
-    private void frame(int place, int length, boolean isGood) throws IOException {
-        offsets.add(place);
-        if (framedEnd(place) != after(place, length) || (isGood && bytes.getInt(place) < length)) {
-            changes.put(place, length);
+    /** Adds an excerpt at an offset, and plans to rewrite its frame if that is wrong. */
+    private void frame(int offset, int length, boolean isGood) throws IOException {
+        offsets.add(offset);
+        if (framedEnd(offset) != after(offset, length) || (isGood && bytes.getInt(offset) < length)) {
+            changes.put(offset, length);
         }
     }
 
     /** The offset to which the frame at {@code place} leads; -1 if its length is impossible. */
-    private int framedEnd(int place) throws IOException {
-        int length = has(place + FRAME_BYTES) ? bytes.getInt(place) : 0;
-        return length > 0 && length <= size - place ? after(place, length) : -1;
+    private int framedEnd(int offset) throws IOException {
+        int length = has(offset + FRAME_BYTES) ? bytes.getInt(offset) : 0;
+        return length > 0 && length <= size - offset ? after(offset, length) : -1;
     }
 
-    private static int after(int place, int length) {
-        return place + FRAME_BYTES + length + 3 & ~3;
+    /** The offset of the next frame, which is a multiple of 4. */
+    private static int after(int offset, int length) {
+        return offset + FRAME_BYTES + length + 3 & ~3;
     }
 
     /** Loads the file up to an offset. False if the file ends before that. */

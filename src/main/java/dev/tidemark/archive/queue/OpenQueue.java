@@ -20,9 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One archive's files, opened in the queue library, with a reference count. Every user keeps them open with {@link
- * #retain}. They close when the owner and all users have released them. Any thread may borrow readers. The owner
- * ensures that only one thread at a time appends.
+ * One archive's files, opened in the queue library (Chronicle Queue), with a reference count. Every user keeps them
+ * open with {@link #retain}. They close when the owner and all users have released them. Any thread may borrow readers.
+ * The owner ensures that only one thread at a time appends.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. The library's <i>table</i> is its metadata file in the
+ * folder.
  */
 public final class OpenQueue {
     /** Longest wait of an open queue for something that another process holds. No other process should be there. */
@@ -51,7 +54,10 @@ public final class OpenQueue {
 
     private final SingleChronicleQueue queue;
     private final int excerptBytesMax;
+
+    /** True if the disk was full when the files were opened. */
     private final boolean full;
+
     private final AtomicInteger users = new AtomicInteger(1);
     private final ConcurrentLinkedDeque<RollFileReader> spare = new ConcurrentLinkedDeque<>();
     private final SearchMarks marks = new SearchMarks();

@@ -16,7 +16,10 @@ import net.openhft.chronicle.wire.DocumentContext;
 import net.openhft.chronicle.wire.Wire;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the excerpts of roll files, through the queue library. */
+/**
+ * Reads the excerpts of roll files, through the queue library, Chronicle Queue. A <i>tailer</i> is that library's
+ * cursor, and a <i>cycle</i> is the number of a file's day or hour.
+ */
 public final class RollFileReader extends ExcerptReader {
     private final SingleChronicleQueue queue;
     private final ArchiveFolder folder;
@@ -27,6 +30,7 @@ public final class RollFileReader extends ExcerptReader {
     /** The file that was read last, known to belong to this stream. */
     private int trusted = RollFiles.NONE;
 
+    /** The library's index of the excerpt that the tailer reads next; -1 if unknown. */
     private long next = -1;
 
     RollFileReader(

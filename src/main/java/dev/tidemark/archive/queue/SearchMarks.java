@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * searches probe. A search then needn't map those parts of the file again, which is its greatest cost. The other has
  * the addresses at which recent reads ended, so that a reader who continues needn't search at all. Nothing below W
  * changes while a queue is open. Any thread; an evicted entry only costs a read.
+ *
+ * <p>A <i>mark</i> is one cached pair of an excerpt's address and its key, the position by which excerpts are sorted.
  */
 public final class SearchMarks {
     private static final int SLOTS = 4_096;

@@ -16,8 +16,9 @@ final class AbsentFiles {
     private AbsentFiles() {}
 
     /**
-     * Returns the cycles of the missing files. The index folder has a file for each file of the queue, and the marker
-     * of a clean stop names the newest.
+     * Returns the cycles of the missing files. A cycle is the number of a roll file's hour. The queue's index, a second
+     * archive with the entries' headers, has a file for each file of the queue, and the marker of a clean stop names
+     * the newest.
      */
     static NavigableSet<Integer> of(Path entries, Path index) throws IOException {
         NavigableSet<Integer> expected = cycles(index);

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a young stream's folder and its recent part as one archive. If both have an event, the folder's copy is used.
  * If the newest entries turn out to be lost, the stream's {@link Row} is shortened to match. Any thread; blocks.
+ *
+ * <p>The stream's <i>summary</i>, in its row, has the totals that the whole archive should have. <i>Totals</i> are the
+ * counts of all events up to one point.
  */
 final class ArchiveParts {
     private final SharedQueue queue;
@@ -92,6 +95,10 @@ final class ArchiveParts {
         return load(floor, isEnough, use, queue.log()::excerpts);
     }
 
+    /**
+     * Loads the recent part above {@code floor}; see {@link RecentPart#load}. If the newest events are unreadable, and
+     * the folder lacks them too, records the loss in the row and loads again.
+     */
     private RecentPart.Loaded load(
             Supplier<ArchiveTotals> floor,
             Predicate<ArchiveTotals> isEnough,
@@ -194,6 +201,8 @@ final class ArchiveParts {
         if (folder != null && !before.isAfter(folder.readableThrough().next())) {
             return folder.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
+        // The highest ordinal that the page can have; -1 until a part below `before` shows it. Older parts are loaded
+        // until they hold a full page below that ordinal.
         long[] top = {before.isAfter(summary.last()) ? summary.count().lastOrdinal() : -1};
         RecentPart.Loaded recent = forReaders(start -> {
             top[0] = top[0] < 0 && start.last.isBefore(before) ? start.lastOrdinal(0) : top[0];

@@ -8,7 +8,8 @@ import java.util.Map;
 
 /**
  * The point at which a young stream's recent part begins. The folder has all events up to here. It may have more: after
- * a move, the base rises only once the tier has the moved events too. Stored as {@link BinaryFields} in this order.
+ * events were moved there from the shared queue, the base rises only once the tier has the moved events too. Stored as
+ * {@link BinaryFields} in this order.
  *
  * @param isDirect true if folds may have gone to the folder since, so that only the folder knows the stream's end
  * @param size the folder's size when the base was last written

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change of one stream, which the {@link SharedWriter} turns into an entry of the shared queue.
  *
- * @param next maps the stream's current head, or null if it has none, to the new head; returns null to write nothing
+ * <p>A stream's <i>parts</i> are the entries that hold its events: one body, and the pieces after it.
+ *
+ * @param next maps the stream's current header, or null if it has none, to the new header; returns null to write
+ *     nothing
  * @param excerpts null if the entry has none
  * @param placement computes the stream's new parts, once the number of the entry with these excerpts is known
  */
@@ -24,11 +27,12 @@ record Change(
         byte @Nullable [] excerpts,
         Placement placement,
         CompletableFuture<Void> done) {
+    /** Maps the stream's parts before an entry, and that entry's number, to the parts after it. */
     interface Placement {
         Summary.Parts in(long entry, Summary.Parts before);
     }
 
-    /** A change of the head alone. */
+    /** A change of the header alone. */
     static Change of(String name, long generation, Function<@Nullable EntryHeader, @Nullable EntryHeader> next) {
         return new Change(name, generation, next, null, (entry, before) -> before, new CompletableFuture<>());
     }
@@ -39,17 +43,17 @@ record Change(
     }
 
     static Change ofSummary(Row row, UnaryOperator<Summary> next) {
-        return of(row.name, row.generation, living(row, next));
+        return of(row.name, row.generation, ofExistingStream(row, next));
     }
 
     static Change ofPiece(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
-        return of(row, living(row, next), excerpts, (entry, before) -> before.withPiece(entry, excerpts.length));
+        return of(row, ofExistingStream(row, next), excerpts, (entry, before) -> before.withPiece(entry, excerpts.length));
     }
 
     /** Writes a new body that replaces all of the stream's parts. */
     static Change ofBody(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
         byte[] body = blanked(row, excerpts);
-        return of(row, living(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
+        return of(row, ofExistingStream(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
     }
 
     /**
@@ -78,7 +82,8 @@ record Change(
         return new Change(row.name, row.generation, next, excerpts, place, new CompletableFuture<>());
     }
 
-    private static Function<@Nullable EntryHeader, @Nullable EntryHeader> living(Row row, UnaryOperator<Summary> next) {
+    /** Turns a change of the summary into a change of the header, which fails if the stream is deleted. */
+    private static Function<@Nullable EntryHeader, @Nullable EntryHeader> ofExistingStream(Row row, UnaryOperator<Summary> next) {
         return header -> {
             if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
                 throw Problem.noStream(new StreamName(row.name));

@@ -26,6 +26,9 @@ import java.util.Map;
  * file is removed as soon as its streams are written, so room for one file is enough.
  *
  * <p>One thread at a time. Folds continue while it reads.
+ *
+ * <p>A {@link Row} is a stream's state in memory. The queue's <i>index</i> is a second archive that repeats the header
+ * of each entry.
  */
 final class Compaction {
     static final int STEP_ROWS = 4_096;
@@ -72,7 +75,10 @@ final class Compaction {
     private long gone;
 
     private List<Chosen> chosen = List.of();
+
+    /** Number of the streams in {@link #chosen} that are written. */
     private int copied;
+
     /** The last entry that this compaction has written to replace older files; 0 until the first copy is complete. */
     long end;
 
@@ -132,10 +138,12 @@ final class Compaction {
         }
     }
 
+    /** The last entry number of the oldest file that is still to be removed. */
     private long oldestFileEnd() {
         return Math.min(cut, log.endOfFileAfter(gone));
     }
 
+    /** Chooses the streams that still need an entry up to the number {@code through}. */
     private void choose(long through) {
         leaving = through;
         List<Chosen> all = new ArrayList<>();
@@ -188,6 +196,10 @@ final class Compaction {
         }
     }
 
+    /**
+     * The change that writes a stream into the new file: its header alone, its unchanged body, or a new body with its
+     * pieces.
+     */
     private Change again(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
         Summary summary = recent.summary();
         if (summary.parts().newest() == 0) {
@@ -213,7 +225,7 @@ final class Compaction {
         return Change.ofJoin(row, joined.bytes(), summary.parts());
     }
 
-    /** Records in the row that the stream's newest events are lost, so that the next head says so. */
+    /** Records in the row that the stream's newest events are lost, so that the next header says so. */
     private void checkEnd(Row row) {
         try {
             new ArchiveParts(queue, row, row.id()).checkEnd();

@@ -16,17 +16,22 @@ import org.jspecify.annotations.Nullable;
  * needs only its newest entry, and the entries that hold its events.
  *
  * <pre>
- *   entry:  head's length | head | excerpts, if the summary names this entry as the body or the newest piece
- *   head:   kind | name | generation | time | life from | attributes | note | summary                 (as {@link BinaryFields})
+ *   entry:  header's length | header | excerpts, if the summary names this entry as the body or the newest piece
+ *   header: kind | name | generation | time | life from | attributes | key state | summary            (as {@link BinaryFields})
  * </pre>
  *
+ * <p>The <i>attributes</i> are the text of the stream's record, without its name, generation and the two times. Many
+ * streams have the same text, and share it in memory. The <i>summary</i> has the totals of the stream's archive, and
+ * the numbers of the entries that hold its events.
+ *
  * @param timeMs the stream's creation time; for {@link Kind#GONE}, the time of this entry
- * @param lifeFromMs see {@link StreamRecord.Life}; stored outside the attributes, so that many streams can share those
+ * @param lifeFromMs the time from which the stream's lifetime counts ({@link StreamRecord.Life}); stored outside the
+ *     attributes, so that many streams can share those
  * @param attributes see {@link RecordText#attributes}
  * @param keyState the saved state of an adopted stream's key; empty if there is none
  * @param summary see {@link Summary#encode}
  */
-@SuppressWarnings("ArrayRecordComponent") // nobody compares heads
+@SuppressWarnings("ArrayRecordComponent") // nobody compares headers
 record EntryHeader(
         Kind kind,
         String name,
@@ -37,8 +42,9 @@ record EntryHeader(
         String keyState,
         byte[] summary) {
 
-    /** Stored by their numbers, so a new kind comes last. */
+    /** The kinds of entries. A kind is stored as its position in this list, so a new kind must come last. */
     enum Kind {
+        /** The stream exists, and this is its state. */
         STREAM,
         /** The stream is deleted, but Redis may still have its keys. */
         TOMBSTONE,
@@ -46,7 +52,11 @@ record EntryHeader(
         GONE,
         /** An entry without content, written to begin a new file or a new owner's uploads. */
         MARK,
-        /** Stands for unreadable entries up to this number. Stored only in the index. */
+        /**
+         * A placeholder for unreadable entries, which gets the number of the last of them. Their streams are unknown,
+         * so any stream may have lost events. Stored only in the queue's index, a second archive that repeats the
+         * headers of all entries.
+         */
         DOUBT
     }
 
@@ -55,10 +65,12 @@ record EntryHeader(
     /** Approximate size of an entry without its texts and excerpts. */
     private static final int FRAME_BYTES = 96;
 
+    /** The header of an entry that belongs to no stream. */
     static EntryHeader of(Kind kind) {
         return new EntryHeader(kind, "", 0, 0, 0, "", "", NO_EVENTS);
     }
 
+    /** The header of a stream without events. */
     static EntryHeader of(StreamRecord record) {
         StreamId id = record.id();
         return new EntryHeader(
@@ -73,9 +85,12 @@ record EntryHeader(
                 .with(record);
     }
 
+    /** This header with the attributes and the lifetime of a changed record. */
     EntryHeader with(StreamRecord record) {
+        // Set the creation time and the start of the lifetime to 0, because the header has its own fields for them. The
+        // rest is the same for many streams. The method record() puts both times back.
         StreamRecord.Life life = record.life();
-        StreamRecord plain = new StreamRecord(
+        StreamRecord shareable = new StreamRecord(
                 record.id(),
                 record.settings(),
                 0,
@@ -95,7 +110,7 @@ record EntryHeader(
                 generation,
                 timeMs,
                 life == null ? 0 : life.fromMs(),
-                RecordText.attributes(plain),
+                RecordText.attributes(shareable),
                 keyState,
                 summary);
     }
@@ -108,14 +123,17 @@ record EntryHeader(
         return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, next, summary);
     }
 
+    /** The header that marks this stream as deleted. */
     EntryHeader tombstone() {
         return new EntryHeader(Kind.TOMBSTONE, name, generation, timeMs, 0, attributes, "", NO_EVENTS);
     }
 
+    /** The header that takes this stream out of the queue. */
     EntryHeader gone(long nowMs) {
         return new EntryHeader(Kind.GONE, name, generation, nowMs, 0, "", "", NO_EVENTS);
     }
 
+    /** True if another header of the same stream stands for the same record. Summary and key state may differ. */
     boolean hasRecordOf(EntryHeader other) {
         return kind == other.kind && lifeFromMs == other.lifeFromMs && attributes.equals(other.attributes);
     }
@@ -131,47 +149,47 @@ record EntryHeader(
     /**
      * Builds the stream's record.
      *
-     * @param parsed any record with this head's attributes
+     * @param template a record that was parsed from this header's attributes, perhaps for another stream
      */
-    StreamRecord record(StreamRecord parsed) {
-        StreamRecord.Life life = parsed.life();
+    StreamRecord record(StreamRecord template) {
+        StreamRecord.Life life = template.life();
         StreamRecord record = new StreamRecord(
                 id(),
-                parsed.settings(),
+                template.settings(),
                 timeMs,
                 false,
-                parsed.adoption(),
-                parsed.revision(),
-                parsed.keyEnds(),
+                template.adoption(),
+                template.revision(),
+                template.keyEnds(),
                 null,
                 life == null ? null : new StreamRecord.Life(lifeFromMs, life.keyGoneMs(), life.idleFromMs()),
-                parsed.afterLoss(),
-                parsed.eventsFormat(),
-                parsed.losses(),
-                parsed.erasure());
+                template.afterLoss(),
+                template.eventsFormat(),
+                template.losses(),
+                template.erasure());
         return kind == Kind.TOMBSTONE ? record.tombstone() : record;
     }
 
-    /** Approximate size of an entry with this head and the stream's body. */
+    /** Approximate size of an entry with this header and the stream's body. */
     long weight() {
         return FRAME_BYTES + name.length() + attributes.length() + keyState.length() + Summary.bodyBytesOf(summary);
     }
 
-    /** The entry with this head, and with these excerpts. */
+    /** The entry with this header, and with these excerpts. */
     byte[] entry(byte[] excerpts) {
-        BinaryFields head = new BinaryFields()
+        BinaryFields fields = new BinaryFields()
                 .number(Arrays.asList(KINDS).indexOf(kind))
                 .text(name)
                 .number(generation)
                 .number(timeMs);
-        head.number(lifeFromMs).text(attributes).text(keyState).bytes(summary);
-        byte[] first = new BinaryFields().bytes(head.end()).end();
+        fields.number(lifeFromMs).text(attributes).text(keyState).bytes(summary);
+        byte[] first = new BinaryFields().bytes(fields.end()).end();
         byte[] entry = Arrays.copyOf(first, first.length + excerpts.length);
         System.arraycopy(excerpts, 0, entry, first.length, excerpts.length);
         return entry;
     }
 
-    /** Advances the buffer past an entry's head, to its excerpts. Returns false if the entry is malformed. */
+    /** Advances the buffer past an entry's header, to its excerpts. Returns false if the entry is malformed. */
     static boolean skip(ByteBuffer entry) {
         try {
             int length = BinaryFields.length(entry);
@@ -182,7 +200,7 @@ record EntryHeader(
         }
     }
 
-    /** Reads an entry's head, and leaves the buffer at the excerpts. Returns null if the entry is malformed. */
+    /** Reads an entry's header, and leaves the buffer at the excerpts. Returns null if the entry is malformed. */
     static @Nullable EntryHeader read(ByteBuffer entry) {
         try {
             int length = BinaryFields.length(entry);

@@ -53,10 +53,10 @@ public final class FolderReconciler {
         unfinished.forEach(folder -> reconcileDeleted(folder.id()));
         unfinished.addAll(queue.catalog().tombstones());
         List<StreamRecords.BadRecord> bad = new ArrayList<>(found.bad());
-        for (StreamRecord mended : addMissingRecords(found)) {
+        for (StreamRecord completed : addMissingRecords(found)) {
             // A folder that only lacked its record may have more than the row.
-            if (bad.removeIf(one -> isFolderOf(mended.id(), one))) {
-                take.accept(mended);
+            if (bad.removeIf(one -> isFolderOf(completed.id(), one))) {
+                take.accept(completed);
             }
         }
         streams.sort(Comparator.comparing(record -> record.id().name()));
@@ -105,13 +105,16 @@ public final class FolderReconciler {
         Summary summary = row.summary();
         Base base = summary.base();
         ArchiveAppender folder = queue.folders.of(record);
+        // The usual case: the row knows the stream's end, so the stream stays young.
         if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
             return;
         }
         folder.open();
         attempt(record, () -> new MoveRepair(queue, row, folder).run());
+        // The stream becomes direct. If the row has events that the folder lacks, they are copied there first.
         if (!summary.isBeyond(folder.totals())) {
-            // If the marker can't be written, the stream may stay young: its row is right until the folder grows.
+            // If the entry that records this can't be written, the stream may stay young: its row is right until the
+            // folder grows.
             if (attempt(record, () -> queue.moves.recordDirect(row)) || isAhead(folder.totals(), summary)) {
                 queue.moves.becomeDirect(row);
             }

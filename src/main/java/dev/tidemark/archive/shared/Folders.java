@@ -14,7 +14,7 @@ public interface Folders {
      * unless {@link #remove} fails too.
      */
     @CanIgnoreReturnValue
-    ArchiveAppender write(StreamRecord record, String note, byte[] excerpts);
+    ArchiveAppender write(StreamRecord record, String keyState, byte[] excerpts);
 
     /** Appends excerpts that continue a folder's end, and fsyncs them. */
     void extend(StreamRecord record, byte[] excerpts);

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Repairs moved events that are damaged in the folder, from the recent part that still has them. Otherwise raising the
  * base would drop the only good copy. Blocks, and runs on the same threads as {@link Moves}.
+ *
+ * <p>A <i>move</i> copies a young stream's recent part to its folder. The base rises later, and only then does the
+ * recent part drop these events.
  */
 record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     private static final int PAGE_BYTES = 1 << 20;
@@ -41,7 +44,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
                 .events();
         var unused = folder.repairHoles(List.of(new Slice(events, 0, events.count())));
         Gap left = firstDamage(from, through);
-        // Damage that mending has left is repaired by rewriting everything after it, so the recent part must reach the
+        // If damage remains, rewrite the folder from there on. That is possible only if the recent part reaches the
         // folder's end.
         if (left != null && !end.isAfter(summary.last())) {
             Chunk before =

@@ -30,7 +30,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a stream's events between the shared queue and its folder. There are four steps:
+ * Moves a stream's events between the shared queue and its folder. A young stream's newest events, its recent part, lie
+ * in the queue. The recent part begins at the base, and the folder has all events up to there. The row is the stream's
+ * state in memory. There are four operations:
  *
  * <pre>
  *   move    the folder gets the recent part, which stays as it is
@@ -39,8 +41,14 @@ import org.jspecify.annotations.Nullable;
  *   enter   a direct stream gets a row, whose base is the folder's end
  * </pre>
  *
- * <p>A move is <i>open</i> between the first two steps. The steps block, and run on the stream's lane, between its
- * folds. No other change of the stream may be requested meanwhile. Any thread may ask which streams are due.
+ * <p>A move is <i>unfinished</i> from "move" until "raise": the folder then has events above the base. The operations
+ * block, and run on the stream's lane of the fold, between two folds. No other change of the stream may be requested
+ * meanwhile. Any thread may ask which streams are due.
+ *
+ * <p>A stream keeps its row through a move only if two conditions hold. The queue stores each fold as an entry of its
+ * own, a piece ({@link SharedQueue#writesPieces}). And the stream is <i>plain</i>: its events arrive in their final
+ * order, and it is neither adopted nor a member ({@link QueueHost#isPlain}). Any other stream leaves instead. A summary
+ * is <i>certain</i> unless events after its last one may be lost ({@link Summary#isCertain}).
  */
 public final class Moves {
     private final SharedQueue queue;
@@ -50,11 +58,14 @@ public final class Moves {
     private volatile boolean hasFailedEntry;
 
     // Guarded by this. The streams that have waited longest come first.
+    /** Streams whose recent part is too large, or whose move an earlier process left unfinished. */
     private final Set<Row> due = new LinkedHashSet<>();
-    /** Streams with an open move: the folder has events above the base. */
-    private final Set<Row> open = new LinkedHashSet<>();
 
-    private final Deque<Row> copied = new ArrayDeque<>();
+    /** Streams with an unfinished move, whose moved events the tier doesn't have yet. */
+    private final Set<Row> awaitingTier = new LinkedHashSet<>();
+
+    /** Streams with an unfinished move that no longer waits for the tier. */
+    private final Deque<Row> readyToRaise = new ArrayDeque<>();
 
     Moves(SharedQueue queue) {
         this.queue = queue;
@@ -63,21 +74,21 @@ public final class Moves {
     // ---- what is due
 
     /**
-     * Queues a stream for {@link #tend} if its recent part is too large, or its move is open. Called after a fold, and
-     * before the stream becomes idle.
+     * Queues a stream for {@link #tend} if its recent part is too large, or its move is unfinished. Called after a
+     * fold, and before the stream becomes idle.
      */
     void folded(Row row, Summary summary) {
         boolean isOpen = isOpen(row, summary);
         if (isOpen || isLarge(summary)) {
             synchronized (this) {
-                (isOpen ? open : due).add(row);
+                (isOpen ? awaitingTier : due).add(row);
             }
         }
     }
 
     /**
-     * Called at a stream's first use. Queues an open move of an earlier process, so that the moved events are read back
-     * before their upload.
+     * Called at a stream's first use. Queues an unfinished move of an earlier process, so that the moved events are
+     * read back before their upload.
      */
     void opened(Row row) {
         if (isOpen(row, row.summary())) {
@@ -87,31 +98,39 @@ public final class Moves {
         }
     }
 
+    /** True if the stream's body, or all its pieces together, exceed the size at which events move to the folder. */
     private boolean isLarge(Summary summary) {
         Summary.Parts parts = summary.parts();
         return queue.writesPieces() && Math.max(parts.bodyBytes(), parts.pieceBytes()) > queue.bytesMax();
     }
 
-    /** True if the stream has an open move: its folder has events above the base. The folder must have been opened. */
+    /**
+     * True if the stream has an unfinished move: its folder has events above the base. The folder must have been
+     * opened.
+     */
     boolean isOpen(Row row, Summary summary) {
         Base base = summary.base();
         ArchiveAppender folder = base == null ? null : queue.folders.find(row.id());
         return base != null && folder != null && folder.readableThrough().isAfter(base.last());
     }
 
-    /** Queues the open moves whose events have reached the tier. */
+    /** Queues the unfinished moves whose events have reached the tier. */
     public void checkTier() {
         List<Row> waiting;
         synchronized (this) {
-            waiting = copied.isEmpty() ? List.copyOf(open) : List.of();
+            waiting = readyToRaise.isEmpty() ? List.copyOf(awaitingTier) : List.of();
         }
         List<Row> ready = waiting.stream().filter(this::isCopied).toList();
         synchronized (this) {
-            ready.forEach(open::remove);
-            copied.addAll(ready);
+            ready.forEach(awaitingTier::remove);
+            readyToRaise.addAll(ready);
         }
     }
 
+    /**
+     * True if a move needn't wait any longer: the tier has the folder, the stream is no longer young, or its folder
+     * isn't in memory.
+     */
     private boolean isCopied(Row row) {
         ArchiveAppender folder = queue.folders.find(row.id());
         return !row.isYoung() || folder == null || queue.host().isCopied(row.id(), folder.readableThrough());
@@ -128,7 +147,7 @@ public final class Moves {
     }
 
     private synchronized @Nullable Row takeNext() {
-        Row next = copied.poll();
+        Row next = readyToRaise.poll();
         if (next == null && !due.isEmpty()) {
             next = due.iterator().next();
             due.remove(next);
@@ -143,6 +162,7 @@ public final class Moves {
             return;
         }
         Summary summary = row.summary();
+        // Open the folder, if there is one, because isOpen() needs its end.
         var unused = parts(row).folder();
         try {
             if (isOpen(row, summary)) {
@@ -151,11 +171,11 @@ public final class Moves {
                 move(row);
             }
         } catch (ArchiveException e) {
-            // Queue the stream again. An open move keeps the stream from becoming idle, so it can't wait for the next
-            // fold.
+            // Queue the stream again. An unfinished move keeps the stream from becoming idle, so it can't wait for the
+            // next fold.
             if (row.isYoung() && isOpen(row, row.summary())) {
                 synchronized (this) {
-                    open.add(row);
+                    awaitingTier.add(row);
                 }
             }
             throw e;
@@ -164,9 +184,11 @@ public final class Moves {
 
     /**
      * Moves the recent part to the folder if pruning needs that. Only whole files are pruned, and never the newest. So
-     * events in the recent part could keep an expired file alive, which a direct stream would lose.
+     * events in the recent part could keep expired events alive: in a direct stream they would have begun a newer file,
+     * and the older one would be pruned.
      *
-     * @return the end of that file, if nothing is moved yet; otherwise {@link Position#MAX}
+     * @return the last position of the file that a move would make prunable, if the move isn't due or possible yet;
+     *     otherwise {@link Position#MAX}
      */
     Position beforePrune(Row row, Position olderThan, long bytesMax) {
         StreamId id = row.id();
@@ -178,10 +200,12 @@ public final class Moves {
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
         StreamRecord record = queue.rows.record(row.header());
         RollRule rule = RollRule.of(RollFiles.of(record.fixed().roll()), id.generation());
+        // The last day or hour (cycle) of the folder's newest file. Without a file, that of the stream's first event.
         int oldest = folder != null && hasFile
                 ? rule.lastCycleOf(folder.totals().cycle, folder.readableThrough())
                 : summary.end().firstCycle();
-        // A journal is cut each hour, and its outdated records do no harm.
+        // If the recent part ends in that same cycle, a move would begin no new file. A group's journal needs no move
+        // either: pruning only drops its outdated records, which do no harm.
         if (oldest >= summary.end().lastCycle(record) || id.name().isJournal()) {
             return Position.MAX;
         }
@@ -193,14 +217,17 @@ public final class Moves {
             oldestEnds = summary.last().isAfter(spanEnd) ? spanEnd : Position.MAX;
         }
         long bytes = summary.parts().bytes() + (folder == null ? 0 : folder.bytes());
+        // Don't move yet if neither age nor size calls for pruning, or if a move would forget a loss.
         if ((!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) || hasUnstoredLoss(summary, record)) {
             return oldestEnds;
         }
+        // Keep the stream young if it qualifies (see the class comment), and otherwise make it direct.
         Runnable move =
                 summary.isCertain() && queue.writesPieces() && queue.host().isPlain(id)
                         ? () -> move(row)
                         : () -> leave(row, new byte[0], UnaryOperator.identity());
         if (folder != null && hasFile) {
+            // The move lets a file be pruned, so it may use the disk's reserve.
             folder.makingRoom(move);
         } else {
             move.run();
@@ -226,54 +253,65 @@ public final class Moves {
 
     // ---- the recent part stays
 
+    /**
+     * Copies the events that the folder lacks from the recent part to the folder, and raises the base if the tier
+     * allows that.
+     */
     private void move(Row row) {
         queue.writer().flush();
         EntryHeader header = SharedQueue.living(row.header(), row.id());
         StreamRecord record = queue.rows.record(header);
         boolean isFirst = !row.hasFolder();
         if (!isFirst) {
+            // Throws if the folder is gone, and corrects the folder's end if files were lost.
             var unused = queue.folder(row.id()).verify();
         }
         SmallArchive unmoved = parts(row).unmoved().archive();
-        // Readers get a gap with the next event, so a loss and that event must be on the same side of the base.
+        // Don't move while events at the end may be lost. Readers get a gap together with the next event, so the loss
+        // and that event must be on the same side of the base.
         if (!row.summary().isCertain() || unmoved.bytes().length == 0) {
             return;
         }
-        Runnable ends = queue.host().beginMove(row.id());
+        Runnable endMove = queue.host().beginMove(row.id());
         if (isFirst) {
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, header.keyState(), unmoved.bytes());
         } else {
             queue.folders.extend(record, unmoved.bytes());
         }
-        ends.run();
+        endMove.run();
         try {
             raiseIfCopied(row);
             if (!row.hasFolder()) {
+                // The tier lacks the new folder. An empty base records that the folder exists, and drops no event.
                 queue.writer().now(Change.ofSummary(row, summary -> summary.with(Base.EMPTY)));
             }
         } finally {
             if (!row.hasFolder()) {
-                // The row has no base, so the next start would use the folder. Do the same now.
+                // No base could be written. The next start would take a folder without a base for a direct stream, so
+                // make the stream direct now.
                 becomeDirect(row);
             }
         }
     }
 
+    /** Continues an unfinished move: repairs the moved events if they are damaged, and then tries to raise the base. */
     private void resume(Row row) {
         new MoveRepair(queue, row, queue.folder(row.id())).run();
         raiseIfCopied(row);
     }
 
+    /** Raises the base to the folder's end if the tier has the folder. Otherwise lets the stream wait for the tier. */
     private void raiseIfCopied(Row row) {
         StreamId id = row.id();
         ArchiveAppender folder = queue.folder(id);
         if (!queue.host().isCopied(id, folder.readableThrough())) {
             synchronized (this) {
-                open.add(row);
+                awaitingTier.add(row);
             }
             return;
         }
+        // The recent part is about to drop the moved events, so make sure that the files still have them.
         var unused = folder.verify();
         ArchiveTotals end = folder.totals();
         Summary before = row.summary();
@@ -284,6 +322,7 @@ public final class Moves {
             }
             return;
         }
+        // The verification may have changed the folder's end. The base must neither fall, nor pass the tier's end.
         if (end.last.isBefore(before.start().last) || !queue.host().isCopied(id, end.last)) {
             return;
         }
@@ -296,6 +335,7 @@ public final class Moves {
                         row, rest.bytes(), now -> now.with(base).with(now.end().with(rest.totals()))));
     }
 
+    /** False if the folder ends with a record of lost or void ordinals. A base may only lie directly after an event. */
     private static boolean endsWithEvent(ArchiveAppender folder) {
         StripeCount count = folder.count().of(0);
         return count.lost() + count.voided() == 0
@@ -340,21 +380,22 @@ public final class Moves {
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(row.summary());
-            Runnable ends = queue.host().beginMove(id);
+            // Here and below, fits is called only for its exception.
+            Runnable endMove = queue.host().beginMove(id);
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, header.keyState(), all);
-            ends.run();
+            endMove.run();
             becomeDirect(row);
             return;
         }
         new MoveRepair(queue, row, queue.folder(id)).run();
-        Runnable ends = queue.host().beginMove(id);
+        Runnable endMove = queue.host().beginMove(id);
         recordDirect(row);
         byte[] unmoved = parts(row).unmoved().archive().bytes();
         var unused = fits.apply(row.summary());
         // Write the piece only once the stream is direct, so that a failure can't leave a folder ahead of a row in use.
         queue.folders.extend(record, unmoved);
-        ends.run();
+        endMove.run();
         becomeDirect(row);
         queue.folders.extend(record, piece);
     }
@@ -383,6 +424,7 @@ public final class Moves {
             return;
         }
         Position last = folder.verify();
+        // The folder is whole if it hasn't lost files whose events must be folded again.
         boolean isWhole = last.equals(folder.watermark()) && folder.verifiedOrdinal(0) <= folder.lastOrdinal(0);
         if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
             return;

@@ -16,13 +16,15 @@ import java.util.TreeMap;
  * Finds a substitute for a body that can't be read. The parts that the body replaced stay in the queue until a
  * compaction ends. They have all of the body's events, except those of the fold that wrote the body. Blocks; any
  * thread.
+ *
+ * <p>A stream's <i>parts</i> are the entries of the shared queue that hold its events: a body, and the pieces after it.
  */
 final class OutdatedParts {
     /** The numbers of the entries with excerpts, by generation and ascending. */
     private record Found(long through, Map<Long, List<Long>> entries) {}
 
     private final SharedLog log;
-    /** Cached, so that one scan of the heads serves all streams of a damaged block. */
+    /** Cached, so that one scan of the headers serves all streams of a damaged block. */
     private SoftReference<Found> found = new SoftReference<>(null);
 
     OutdatedParts(SharedLog log) {

@@ -51,8 +51,9 @@ public final class QueueCatalog implements YoungStreams {
     }
 
     /**
-     * True if a young stream needs nothing more from Redis or from its lane: the index has its newest entry, and it has
-     * no open loss and no open move.
+     * True if a young stream needs nothing more from Redis or from its lane: the queue's index, from which a start
+     * reads the rows, has its newest entry, and it has no loss that a fold must still deal with, and no unfinished move
+     * of events to its folder.
      */
     public boolean isSettled(StreamId stream) {
         Row row = queue.row(stream);

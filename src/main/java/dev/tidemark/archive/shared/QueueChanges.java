@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates, changes and deletes the streams of a shared queue. Any thread. Futures complete on any thread, once the
  * change is fsynced.
+ *
+ * <p>To <i>bury</i> a stream is to write its tombstone. A <i>move</i> copies a young stream's events to its folder.
  */
 public final class QueueChanges {
     private final SharedQueue queue;
@@ -32,8 +34,8 @@ public final class QueueChanges {
                 record.id(), header -> SharedQueue.living(header, record.id()).with(record));
     }
 
-    public CompletableFuture<Void> storeKeyState(StreamId stream, String note) {
-        return change(stream, header -> SharedQueue.living(header, stream).withKeyState(note));
+    public CompletableFuture<Void> storeKeyState(StreamId stream, String keyState) {
+        return change(stream, header -> SharedQueue.living(header, stream).withKeyState(keyState));
     }
 
     /** Makes the next fold of a young stream verify its folder, whose files have changed unexpectedly. */
@@ -64,20 +66,21 @@ public final class QueueChanges {
         }
         new ArchiveParts(queue, row, stream).checkEnd();
         rows.makeIdle(row);
+        // An entry is needed only if the folder's size has changed, or the summary doesn't know of the loss yet.
         Summary now = row.summary();
         if (queue.moves.isOpen(row, now)) {
             queue.moves.folded(row, now);
         }
         Base base = now.base();
         Base.Size size = base == null || folder == null ? null : queue.moves.size(stream, folder, now);
-        boolean doubts = now.end().finish() == null && lostThrough.isAfter(now.verifiedThrough());
-        if (!doubts && (base == null || size == null || size.equals(base.size()))) {
+        boolean hasNewLoss = now.end().finish() == null && lostThrough.isAfter(now.verifiedThrough());
+        if (!hasNewLoss && (base == null || size == null || size.equals(base.size()))) {
             return CompletableFuture.completedFuture(null);
         }
         return queue.writer().later(Change.ofSummary(row, before -> {
             Base known = before.base();
             Summary sized = known == null || size == null ? before : before.with(known.with(size));
-            return doubts ? sized.doubted(lostThrough) : sized;
+            return hasNewLoss ? sized.doubted(lostThrough) : sized;
         }));
     }
 

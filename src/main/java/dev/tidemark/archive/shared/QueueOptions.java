@@ -6,6 +6,9 @@ import java.util.function.Predicate;
 /**
  * The settings of a shard's shared queue.
  *
+ * <p>Stored format 6 brought the queue. Format 8 adds pieces, so that a fold needn't rewrite the stream's earlier
+ * events.
+ *
  * @param youngBytes see {@link #bytesMax}
  * @param choice how the operator has set {@code archive.young_bytes}
  * @param isNewData true if the data directory was created by a release that knows format 8, or already uses that format

@@ -15,6 +15,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The background work of a shared queue: extends the index, drops the rows of streams that have become direct, and
  * compacts. Calls may block.
+ *
+ * <p>The <i>index</i> is a second archive that repeats the header of each entry, so that a start needn't read the
+ * events. A <i>join</i> makes one body of a stream's old body and its pieces.
  */
 public final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
@@ -152,6 +155,7 @@ public final class QueueUpkeep {
             return compaction != null || beginCompaction(spareBytes);
         });
         boolean goesOn = isDue && compact(queueCopied.ms(), spareBytes);
+        // Also continue at once while the index lags by many entries.
         return goesOn || queue.log().indexed() < queue.log().end() - 1_000;
     }
 
@@ -161,6 +165,7 @@ public final class QueueUpkeep {
         }
     }
 
+    /** Takes the direct streams out of the queue whose folders the tier has. */
     private void dropMoved(Function<StreamId, Position> copied) {
         Set<Row> moved = queue.moves.direct;
         moved.removeIf(row -> row.kind() != EntryHeader.Kind.STREAM);
@@ -181,6 +186,8 @@ public final class QueueUpkeep {
         if (queue.log().usedCopy.get()) {
             needsCompaction = true;
         }
+        // A compaction is due if removed events must go, if the disk needs the room, if half of the queue is outdated,
+        // or on request.
         boolean erases = isErasureDue();
         long outdatedBytes = rows.writtenBytes - rows.liveBytes;
         boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);

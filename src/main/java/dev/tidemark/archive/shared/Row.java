@@ -43,6 +43,7 @@ final class Row {
         return head(state);
     }
 
+    /** The header that one state of this row stands for. */
     EntryHeader head(RowState at) {
         return new EntryHeader(
                 at.kind(), name, generation, createdMs, at.lifeFromMs(), at.attributes(), at.keyState(), at.encoded());

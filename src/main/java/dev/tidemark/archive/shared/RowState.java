@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * A {@link Row} at one moment. Immutable, arrays included. There is one for each young stream, so the fields are few
  * and packed.
  *
+ * <p>The stream's <i>parts</i> are the entries of the shared queue that hold its events: a body, and the pieces after
+ * it. The <i>summary</i> has the totals of its archive, and the numbers of these entries.
+ *
  * @param entry number of the stream's newest entry
  * @param encoded the encoded {@link Summary}; a new array after each entry and each loss
  * @param pieces the entry numbers of the pieces, ascending
@@ -61,7 +64,7 @@ record RowState(
         }
     }
 
-    /** The state of a row until it takes its first head. */
+    /** The state of a row until it takes its first header. */
     static RowState before(EntryHeader first) {
         return new RowState(0, "", "", 0, first.summary(), NO_PIECES, null, null, 0);
     }
@@ -148,10 +151,11 @@ record RowState(
     /**
      * The state after a new entry.
      *
-     * @param next the head's summary
-     * @param interned the head's attributes, as one object for all rows that have them
+     * @param next the header's summary
+     * @param interned the header's attributes, as one object for all rows that have them
      */
     RowState withEntry(long number, EntryHeader header, Summary next, String interned, long copiedThrough) {
+        // The tier doesn't have the new entry yet, so remember how far it has the stream through earlier entries.
         Position copied = copiedBefore;
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
@@ -195,7 +199,10 @@ record RowState(
         return new RowState(entry, attributes, keyState, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
     }
 
-    /** The state without the positions that an idle stream doesn't need. An open loss needs them. */
+    /**
+     * The state without the positions that an idle stream doesn't need. A stream whose loss isn't archived yet keeps
+     * them.
+     */
     RowState forIdle(long copiedThrough) {
         Position copied = entry <= copiedThrough ? null : copiedBefore;
         return summary().verifiedOrdinal() > 0
@@ -203,6 +210,7 @@ record RowState(
                 : new RowState(entry, attributes, keyState, lifeFromMs, encoded, pieces, null, copied, marks);
     }
 
+    /** The list of pieces for new parts: without those that the body has replaced, and with the newest one. */
     private long[] piecesOf(Summary.Parts parts) {
         if (parts.newestPiece() == 0) {
             return NO_PIECES;

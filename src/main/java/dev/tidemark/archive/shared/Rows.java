@@ -30,6 +30,7 @@ final class Rows {
     /** By generation, because another stream may have the name by now. */
     private final Map<Long, Row> tombstones = new ConcurrentHashMap<>();
 
+    /** Cache of records, by the text of their attributes. Many streams have the same text. */
     private final Map<String, StreamRecord> parsed = new ConcurrentHashMap<>();
 
     private record Due(long atMs, Row row) {}
@@ -52,17 +53,20 @@ final class Rows {
     /** Interned. Most entries have the attributes of the one before. */
     private String lastAttributes = "";
 
+    /** Number of entries other than pieces since the last upload that {@link #ENTRIES_DUE} caused. */
     private int wholeEntries;
+
     /** True if a tombstone was applied since the upkeep last checked. */
     boolean hasBuried;
 
     /**
-     * Approximate size of all entries since {@link #beginAnew}. The next field has the size of those that a compaction
-     * would write.
+     * Approximate size of all entries since {@link #beginAnew}.
      */
     long writtenBytes;
 
+    /** Approximate size of the entries that a compaction would write now. */
     long liveBytes;
+
     /** About the number of streams that have pieces. */
     long withPieces;
     /**
@@ -137,7 +141,7 @@ final class Rows {
         }
     }
 
-    /** Replaces a row's head in memory only. The files get the change later. Must precede any use of the streams. */
+    /** Replaces a row's header in memory only. The files get the change later. Must precede any use of the streams. */
     void amend(Row row, EntryHeader header) {
         apply(row.state().entry(), header);
     }
@@ -210,6 +214,7 @@ final class Rows {
         return header.record(parsed.computeIfAbsent(header.attributes(), text -> RecordText.of(header.id(), 0, text)));
     }
 
+    /** Sets the stream's timer, unless it is set to an earlier time. {@link #takeDue} returns the row from then on. */
     void dueAt(Row row, long atMs) {
         synchronized (due) {
             if (atMs < row.dueMs) {
@@ -219,6 +224,7 @@ final class Rows {
         }
     }
 
+    /** Removes and returns a young stream whose timer has expired; null if there is none. */
     @Nullable
     Row takeDue(long nowMs) {
         synchronized (due) {

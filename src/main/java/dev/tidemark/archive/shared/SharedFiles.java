@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The shared queue's files in a data directory. Opens or creates the queue's two folders, for entries and index, and
  * manages the folders of young streams. All calls block.
+ *
+ * <p>The <i>index</i> repeats the header of each entry, so that a start needn't read the events. Stored format 8 is the
+ * one in which folds write pieces.
  */
 public final class SharedFiles implements Folders {
     /**
@@ -290,12 +293,12 @@ public final class SharedFiles implements Folders {
     }
 
     @Override
-    public ArchiveAppender write(StreamRecord record, String note, byte[] excerpts) {
+    public ArchiveAppender write(StreamRecord record, String keyState, byte[] excerpts) {
         try {
             archives.delete(record.id());
             records.create(record);
-            if (!note.isEmpty()) {
-                Disk.replace(archives.stream(record).path().resolve(SharedQueue.KEY_STATE_FILE), note, false);
+            if (!keyState.isEmpty()) {
+                Disk.replace(archives.stream(record).path().resolve(SharedQueue.KEY_STATE_FILE), keyState, false);
             }
             ArchiveRebuild folder = new ArchiveRebuild(archives, record, Position.ZERO, foldMs -> {});
             folder.take(excerpts);

@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * checks and the copy in the tier need no code of their own. An entry's number is stored as the milliseconds of its id,
  * but isn't a time. So one "hour" of numbers is one file.
  *
- * <p>A second archive, the index, has only the heads, under the same numbers. A start reads the index, and then the
- * entries after its end. The index also shows which streams a damaged entry held. It lags a little, and is rebuilt if
- * it is missing.
+ * <p>A second archive, the index, has only the entries' headers ({@link EntryHeader}), under the same numbers. A start
+ * reads the index, and then the entries after its end. The index also shows which streams a damaged entry held. It lags
+ * a little, and is rebuilt if it is missing.
  *
  * <p>An entry that the disk lacks is read from the {@link QueueCopy} in the tier. It counts as lost only if the copy is
  * known to lack it too.
@@ -89,6 +89,7 @@ final class SharedLog {
         this.fileBytes = fileBytes;
     }
 
+    /** The id under which an entry is stored. */
     static Position at(long entry) {
         return new Position(entry, 0);
     }
@@ -150,7 +151,7 @@ final class SharedLog {
     // ---- reading
 
     /**
-     * Opens both archives, and passes on the heads of all entries. Entries that can't be read anywhere are passed as
+     * Opens both archives, and passes on the headers of all entries. Entries that can't be read anywhere are passed as
      * {@link EntryHeader.Kind#DOUBT}.
      */
     void load(EntryHandler to) {
@@ -166,7 +167,7 @@ final class SharedLog {
         return written;
     }
 
-    /** Passes on the heads of a range of entries, from the index where possible. Any thread. */
+    /** Passes on the headers of a range of entries, from the index where possible. Any thread. */
     void heads(long after, long through, EntryHandler to) {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
@@ -217,6 +218,7 @@ final class SharedLog {
         });
     }
 
+    /** Passes on a range of entries, page by page, without using the index. */
     private void replay(long after, long through, EntryHandler to) {
         for (long done = after; done < through; ) {
             done = read(done, through, to);
@@ -230,6 +232,7 @@ final class SharedLog {
         return page(entries, after, through, to, (from, last) -> readCopy(from, last, recordingUse(to), doubt));
     }
 
+    /** Wraps a handler so that each entry sets {@link #usedCopy}. */
     private EntryHandler recordingUse(EntryHandler to) {
         return (entry, header, excerpts) -> {
             usedCopy.set(true);
@@ -253,6 +256,7 @@ final class SharedLog {
         void between(long after, long through);
     }
 
+    /** Passes on one page of an archive's entries, and returns the number up to which the range is covered. */
     private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler onHole) {
         for (Gap removed : from.removed()) {
             long last = Math.min(through, removed.to().ms());
@@ -268,6 +272,7 @@ final class SharedLog {
             onHole.between(after, through);
             return through;
         }
+        // Try the fast path for intact entries first. If that finds none, an ordinary read reports the gaps.
         List<PayloadRead.Payload> plain = from instanceof ArchiveCopy.Source files
                 ? files.read(List::of, lease -> PayloadRead.of(lease, at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES))
                 : List.of();
@@ -362,6 +367,7 @@ final class SharedLog {
         return bytes != null && EntryHeader.skip(bytes) ? rest(bytes) : excerpts(entry);
     }
 
+    /** Reads an entry's excerpts with an ordinary read, which can cross damage; null if the entry is unreadable. */
     private byte @Nullable [] excerptsWithGaps(long entry) {
         Chunk events = entries.read(at(entry).previous(), at(entry), 1, 1).events();
         if (events.count() == 0) {
@@ -448,7 +454,7 @@ final class SharedLog {
     }
 
     /**
-     * Adds the heads of some more entries to the index. They are read back for that.
+     * Adds the headers of some more entries to the index. They are read back for that.
      *
      * @return false if some of them can't be read
      */

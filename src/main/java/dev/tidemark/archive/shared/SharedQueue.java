@@ -25,6 +25,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class tracks the queue's format and hands out the archives. The other jobs are in {@link #catalog}, {@link
  * #changes}, {@link #moves}, {@link #upkeep} and {@link #inTier}. Any thread.
+ *
+ * <p>In stored format 6, each fold rewrites all of a stream's events as one body. Format 8 adds pieces, and lets a
+ * stream have both a folder and a recent part.
  */
 public final class SharedQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SharedQueue.class);
@@ -38,6 +41,8 @@ public final class SharedQueue {
     final Rows rows = new Rows();
     final Moves moves = new Moves(this);
     final Folders folders;
+
+    /** Set when unreadable entries have cost events; see {@link QueueUpkeep#takeLoss}. */
     final AtomicBoolean hasLostEvents = new AtomicBoolean();
 
     private final @Nullable SharedLog log;
@@ -77,7 +82,7 @@ public final class SharedQueue {
      * yet.
      *
      * @param entries the archive for the entries, which rolls hourly
-     * @param index the archive for the heads, which rolls hourly too
+     * @param index the archive for the index, a copy of the entries' headers, which rolls hourly too
      * @param worker writes for callers that don't block
      */
     public static SharedQueue over(
@@ -229,6 +234,7 @@ public final class SharedQueue {
 
     /** True if a new stream begins here. Those with several stripes, members or a window begin with a folder. */
     public boolean takes(StreamRecord record, StreamSettings settings) {
+        // A journal needs format 8. An adopted stream joins only a queue that the operator has chosen with a size.
         return bytesMax() > 0
                 && isAdmitted
                 && settings.arrivesInOrder()
@@ -283,6 +289,7 @@ public final class SharedQueue {
         return log == null ? folder : new YoungArchive(this, stream, folder);
     }
 
+    /** Returns the header if its stream exists, and throws if the stream is deleted. */
     static EntryHeader living(@Nullable EntryHeader header, StreamId stream) {
         if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
             throw deleted(stream);

@@ -41,6 +41,8 @@ final class SharedWriter {
     private final Rows rows;
     private final Executor worker;
     private final Queue<Change> waiting = new ConcurrentLinkedQueue<>();
+
+    /** True while a worker has been asked to flush, and hasn't begun. */
     private final AtomicBoolean asked = new AtomicBoolean();
 
     /** The folds that wait for the next round. Guarded by itself, like the next two fields. */
@@ -151,6 +153,7 @@ final class SharedWriter {
 
     /** Writes all waiting changes, except the folds that wait for the next round. Blocks. */
     void flush() {
+        // This change writes nothing. Once it is done, so are all that waited before it.
         Change last = Change.of("", 0, none -> null);
         waiting.add(last);
         flush(last);

@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  * piece or has a base.
  *
  * <pre>
- *   body | its bytes | folds | first cycle + 1 | last cycle + 1 | first | last | count | has producers | finish | proven through | proven ordinal
+ *   body | its bytes | folds | first cycle + 1 | last cycle + 1 | first | last | count | has producers | finish | verified through | verified ordinal
  *   covered | newest piece | bytes of pieces | producers from | producers through | base
  * </pre>
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>parts</i> are the stream's body and its pieces.
  *
  * @param base null if the stream has no folder
  * @param verifiedThrough events up to here existed, or may have; lies beyond the last event only after a loss
@@ -270,30 +272,31 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
         long voided = BinaryFields.number(from);
         boolean hasProducers = BinaryFields.number(from) == 1;
         String finish = BinaryFields.number(from) == 1 ? BinaryFields.text(from) : null;
-        Position provenThrough = BinaryFields.position(from);
-        long provenOrdinal = BinaryFields.number(from);
+        Position verifiedThrough = BinaryFields.position(from);
+        long verifiedOrdinal = BinaryFields.number(from);
 
-        boolean goesOn = from.hasRemaining();
-        Parts parts = goesOn
+        boolean hasSecondLine = from.hasRemaining();
+        Parts parts = hasSecondLine
                 ? new Parts(body, bodyBytes, BinaryFields.number(from), BinaryFields.number(from), (int)
                         BinaryFields.number(from))
                 : new Parts(body, bodyBytes, 0, 0, 0);
-        Position producersFrom = goesOn ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
-        Position producersThrough = goesOn ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
-        Base base = goesOn && BinaryFields.number(from) == 1 ? Base.read(from) : null;
+        Position producersFrom = hasSecondLine ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
+        Position producersThrough = hasSecondLine ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
+        Base base = hasSecondLine && BinaryFields.number(from) == 1 ? Base.read(from) : null;
         StripeCount count =
                 new StripeCount(lastOrdinal, base == null ? 0 : base.count().uncounted(), events, lost, voided);
         return new Summary(
                 parts,
                 new End(folds, firstCycle, lastCycle, first, last, count, producersFrom, producersThrough, finish),
                 base,
-                provenThrough,
-                provenOrdinal);
+                verifiedThrough,
+                verifiedOrdinal);
     }
 
     /** The bytes of the body in an encoded summary. */
     static long bodyBytesOf(byte[] encoded) {
         ByteBuffer from = ByteBuffer.wrap(encoded);
+        // Skip the first field, the body's entry number.
         long unusedBody = BinaryFields.number(from);
         return BinaryFields.number(from);
     }

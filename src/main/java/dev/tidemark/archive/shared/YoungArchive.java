@@ -57,6 +57,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** Number of consecutive small folds after which a direct stream returns to the queue. */
     static final int SMALL_FOLDS = 3;
 
+    /** Number of pieces after which a checkpoint of producers is worthwhile; see {@link #checkpointSlices}. */
     private static final int CHECKPOINT_PIECES = 8;
 
     private final SharedQueue queue;
@@ -74,15 +75,20 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     private volatile @Nullable RollRule rule;
 
     // Used only by the thread that appends.
+    /** The excerpts of the running fold, which aren't written yet; null if there are none. */
     private @Nullable Piece unforced;
+
+    /** True once the running fold has written to the folder. The stream must then stay direct until the fsync. */
     private boolean writesFolder;
+
+    /** Number of consecutive small folds, up to {@link #SMALL_FOLDS}. */
     private int smallFolds = SMALL_FOLDS;
 
-    /** Creates the archive of a young stream. {@code living} is a state of its row from before any deletion. */
-    YoungArchive(SharedQueue queue, StreamId id, Row row, RowState living) {
+    /** Creates the archive of a young stream. {@code beforeDeletion} is a state of its row from before any deletion. */
+    YoungArchive(SharedQueue queue, StreamId id, Row row, RowState beforeDeletion) {
         this.queue = queue;
         this.id = id;
-        seen = see(row, new ArchiveParts(queue, row, id), living);
+        seen = see(row, new ArchiveParts(queue, row, id), beforeDeletion);
     }
 
     /** The archive of a stream with a folder. */
@@ -293,6 +299,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             now.parts.checkEnd();
             queue.moves.opened(now.row);
         } else {
+            // Opens the folder, if there is one.
             var unused = now.parts.folder();
         }
     }
@@ -391,6 +398,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             return folder().verify();
         }
         if (now.row.is(Mark.FOLDER_DOUBTED)) {
+            // The folder's files may have changed. Verifying throws, or corrects the folder's end.
             var unused = ofFolder(ArchiveAppender::verify, Position.ZERO);
             queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
@@ -443,6 +451,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         write(first, folder -> folder.append(slices), (piece, cycle) -> piece.events(cycle, some));
     }
 
+    /** Counts a direct stream's small folds, and tries to make the stream young after enough of them. */
     private void enterIfSmall(List<Slice> slices) {
         boolean isSmall = slices.stream().mapToLong(Slice::payloadBytes).sum() <= queue.bytesMax();
         smallFolds = isSmall ? Math.min(SMALL_FOLDS, smallFolds + 1) : 0;
@@ -545,6 +554,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
         int bytes = next.parts().bytes() + pieceBytes;
         boolean canMove = hasPieces && !id.generation().isAdopted();
+        // A stream that can move its events to the folder later leaves only for one large piece. Any other stream
+        // leaves when its whole recent part is too large, when it has a folder already, or after too many rewrites.
         boolean isTooLarge = canMove
                 ? pieceBytes > queue.bytesMax()
                 : bytes > queue.bytesMax()

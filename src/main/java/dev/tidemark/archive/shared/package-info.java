@@ -10,8 +10,8 @@
  * row in memory           base  entry 12  entry 31  entry 58
  * </pre>
  *
- * <p>The queue is a log of numbered <b>entries</b>. Each entry has a <b>head</b> with the whole state of one stream,
- * and may have events. A <b>row</b> is the newest head in memory. Each fold adds a <b>piece</b>. A compaction
+ * <p>The queue is a log of numbered <b>entries</b>. Each entry has a <b>header</b> with the whole state of one stream,
+ * and may have events. A <b>row</b> is the newest header in memory. Each fold adds a <b>piece</b>. A compaction
  * <b>joins</b> the pieces and the old <b>body</b> into a new body. Body and pieces are the stream's <b>recent part</b>.
  * A <b>move</b> copies these events to the folder, and then raises the <b>base</b>, where the recent part begins. A
  * <b>direct</b> stream folds into its folder, and needs no row.
@@ -23,7 +23,7 @@
  * <p><b>Readers take no lock.</b> A reader uses one immutable {@code RowState}. If an entry is gone and the row has
  * other parts by then, the read begins again.
  *
- * <p><b>Only the newest head counts</b>, so a fold needs no read. All folds of a round share one fsync. Pieces that
+ * <p><b>Only the newest header counts</b>, so a fold needs no read. All folds of a round share one fsync. Pieces that
  * were never joined would cost five times the uploads.
  *
  * <p><b>The folder wins if both have an event.</b> So a move needs no marker, and may be repeated. The base rises only
@@ -45,7 +45,7 @@
  * Splice}). A compaction joins streams in the order of their generations, which makes the pieces of one step
  * neighbours.
  *
- * <p><b>An index repeats the heads of entries</b>, and a start reads only the index. It also shows which streams a
+ * <p><b>An index repeats the headers of entries</b>, and a start reads only the index. It also shows which streams a
  * damaged entry held, and that the entry had been fsynced.
  */
 @NullMarked

@@ -90,7 +90,7 @@ final class ArchiveRead {
 
     /**
      * Widens each damaged range up to the readable events on both sides. Omits ranges before the newest file, because
-     * only that file is mended.
+     * only that file is repaired.
      */
     List<Gap> widened(List<Gap> damaged) {
         Position fileStart = lease.lastBefore(lease.files() - 1);
@@ -99,12 +99,12 @@ final class ArchiveRead {
             if (fileStart != null && gap.to().isAfter(fileStart)) {
                 Chunk before =
                         reverse(gap.from().next(), Position.ZERO, 1, 1, null).events();
-                Chunk behind = forward(gap.to(), Position.MAX, 1, 1, null).events();
+                Chunk following = forward(gap.to(), Position.MAX, 1, 1, null).events();
                 widened.add(new Gap(
                         before.count() == 0 ? Position.ZERO : before.last(),
-                        behind.count() == 0
+                        following.count() == 0
                                 ? lease.view().readableThrough()
-                                : behind.first().previous(),
+                                : following.first().previous(),
                         gap.reason()));
             }
         }
@@ -114,14 +114,14 @@ final class ArchiveRead {
     /** Searches backwards, file by file, for the oldest event of a page. */
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
-        ExcerptAddress behind = new ArchiveSearch(lease).firstAbove(before.previous());
+        ExcerptAddress following = new ArchiveSearch(lease).firstAbove(before.previous());
         // The next excerpt with events may be a block that begins before the position.
-        long count = lease.count(lease.fileOf(behind.cycle()));
-        boolean straddles = reader.find(behind.cycle(), behind.index(), count, Excerpt::hasEvents)
+        long count = lease.count(lease.fileOf(following.cycle()));
+        boolean straddles = reader.find(following.cycle(), following.index(), count, Excerpt::hasEvents)
                 && reader.excerpt().firstKey().isBefore(before);
-        long high = straddles ? reader.number() + 1 : behind.index();
+        long high = straddles ? reader.number() + 1 : following.index();
         int group = RollFileHeader.SPACING_OF_BLOCKS;
-        for (int file = lease.fileOf(behind.cycle()); file >= 0; file--) {
+        for (int file = lease.fileOf(following.cycle()); file >= 0; file--) {
             for (long low; high > 0; high = low) {
                 low = (high - 1) / group * group;
                 group = RollFileHeader.SPACING;

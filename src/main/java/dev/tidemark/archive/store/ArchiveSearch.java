@@ -11,6 +11,10 @@ import java.util.List;
 /**
  * Finds the excerpt for a position: first the file, by its range of ids, and then the excerpt, by binary search. One
  * thread.
+ *
+ * <p>An excerpt's <i>key</i> is its event's id, or for other kinds the id of the event before it. A <i>hole</i> is a
+ * run of unreadable excerpts. A {@link ReaderLease} is one reader's access to the files, and a <i>cycle</i> is the
+ * number of a file's day or hour.
  */
 public final class ArchiveSearch {
     private static final int SPACING = 256;
@@ -108,12 +112,12 @@ public final class ArchiveSearch {
         if (near >= 0) {
             return near;
         }
-        long behind = reader.jump(cycle, start + SPACING, high);
-        if (behind >= 0 && reader.excerpt().compareKey(after) <= 0) {
-            return behind;
+        long afterHole = reader.jump(cycle, start + SPACING, high);
+        if (afterHole >= 0 && reader.excerpt().compareKey(after) <= 0) {
+            return afterHole;
         }
         // The jump may have passed over readable excerpts.
-        long end = behind < 0 ? high : behind;
+        long end = afterHole < 0 ? high : afterHole;
         return firstReadable(cycle, start + SPACING + 1, Math.min(end, start + HOLE_STEPS_MAX));
     }
 
@@ -137,6 +141,7 @@ public final class ArchiveSearch {
         return low == last ? low : last & -Long.highestOneBit(low ^ last);
     }
 
+    /** Steps back from excerpt {@code start} to the address just after the nearest readable event. */
     private ExcerptAddress beforeHoles(int file, long start) {
         int cycle = lease.cycle(file);
         long at = start;

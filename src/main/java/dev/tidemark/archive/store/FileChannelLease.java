@@ -43,6 +43,7 @@ final class FileChannelLease extends ReaderLease {
 
     @Override
     Position lastBefore(int file) {
+        // Load the file's first waypoint, whose key is the event before the file.
         var unused = reader.read(cycle(file), 0);
         return reader.excerpt().key();
     }

@@ -7,7 +7,12 @@ import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link ReaderLease} that reads roll files through the queue library, and keeps them open until it is closed. */
+/**
+ * A {@link ReaderLease} that reads roll files through the queue library, and keeps them open until it is closed.
+ *
+ * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour, and a
+ * {@code file} argument is an index into the list of cycles.
+ */
 final class FileLease extends ReaderLease {
     private final OpenQueue queue;
     private final OpenFiles files;

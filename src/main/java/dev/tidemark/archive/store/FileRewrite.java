@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Replaces a roll file with a new one, which holds either the file's trusted prefix or its mended content. The new file
- * is written in a temporary directory, fsynced, and then renamed.
+ * Replaces a roll file with a new one, which holds either the file's trusted prefix or its repaired content. The new
+ * file is written in a temporary directory, fsynced, and then renamed.
  */
 final class FileRewrite {
     /** Directory below the archive's, in which the new file is made. */

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A file is skipped and reported if it is damaged, or if the disk has no room for its copy. The other files are
  * still swept. A damaged long file is copied anyway, without the bytes of its damaged excerpts.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. A {@link FileLease} keeps the files open for one
+ * reader.
  */
 public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
@@ -56,6 +59,8 @@ public final class FolderSweep {
     private long clean;
 
     private FileRewrite.@Nullable NewFile copy;
+
+    /** {@link OpenFiles#rewrites} when the copy began. A change means that the original may have been replaced. */
     private long rewrites;
 
     FolderSweep(StreamArchive owner, Archive archives, ArchiveFolder folder, OpenFiles files, Erasure erasure) {
@@ -92,6 +97,7 @@ public final class FolderSweep {
         return Next.STEP;
     }
 
+    /** Skips the current file after damage or a lack of disk space. Rethrows any other failure. */
     private void passFile(ArchiveException e) throws IOException {
         if (e.kind() == ArchiveException.Kind.DISK_FULL && files.has(cycle)) {
             lackOfRoom = String.valueOf(e.getMessage());
@@ -109,7 +115,9 @@ public final class FolderSweep {
         clean = 0;
     }
 
+    /** Reads on in the current file, and begins a copy if the file has an erased payload or a damaged excerpt. */
     private void search(FileLease lease, int file) throws IOException {
+        // Skip a file whose range has no erasure newer than the last sweep.
         if (erasure.stampIn(
                         Objects.requireNonNullElse(lease.lastBefore(file), Position.ZERO),
                         Objects.requireNonNullElse(lease.last(file), Position.MAX))

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds one page of events and gaps from excerpts in ascending order, whatever their source. Each hole is reported as
  * a gap. Waypoints and the archive's end show which events should have come. One thread.
+ *
+ * <p>A <i>hole</i> is a run of unreadable excerpts. An excerpt's <i>key</i> is its event's id, or for other kinds the
+ * id of the event before it.
  */
 public final class ForwardPage {
     private final Position after;

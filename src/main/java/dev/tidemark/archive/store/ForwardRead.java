@@ -9,6 +9,8 @@ import dev.tidemark.event.id.Position;
  * Reads the excerpts for one page in ascending order, up to W, and passes them to a {@link ForwardPage}. This class
  * crosses files and holes itself, because the queue library takes a hole for the end. The next file's first waypoint
  * shows if a file ended too early. One thread.
+ *
+ * <p>A <i>hole</i> is a run of unreadable excerpts. The queue library is Chronicle Queue.
  */
 final class ForwardRead {
     private final ReaderLease lease;
@@ -65,8 +67,10 @@ final class ForwardRead {
     /** Continues when no excerpt is found: after the hole if the file has more, and otherwise in the next file. */
     private void leave() {
         boolean newest = lease.isNewest(file);
-        Position nextHead = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
-        if (nextHead == null || nextHead.isAfter(page.seen()) || page.isAfterHole()) {
+        Position beforeNextFile = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
+        // The file has really ended if the next one begins right after the last event that was seen. Otherwise look for
+        // more excerpts after a hole.
+        if (beforeNextFile == null || beforeNextFile.isAfter(page.seen()) || page.isAfterHole()) {
             long count = lease.count(file);
             if (index < count) {
                 lease.damaged(file, "excerpts from " + index + " on can't be read");
@@ -77,7 +81,7 @@ final class ForwardRead {
                     return;
                 }
             }
-            if (nextHead == null) {
+            if (beforeNextFile == null) {
                 page.passedHole();
             }
         }

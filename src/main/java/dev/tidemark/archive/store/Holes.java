@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The damaged ranges that reads have found in one archive, kept until the fold mends them. Any thread. */
+/** The damaged ranges that reads have found in one archive, kept until the fold repairs them. Any thread. */
 final class Holes {
     private static final int REMEMBERED_MAX = 16;
 

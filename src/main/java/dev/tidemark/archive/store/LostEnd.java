@@ -11,23 +11,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param totals the totals at that end; null if nothing was lost, or once the archive has reached that end again
  * @param ordinals the highest ordinal that was ever archived, by stripe; empty if nothing was ever lost
- * @param noted the end of a loss that the stream's record names, and that a restored archive lacks
+ * @param recordedThrough the end of a loss that the stream's record names, and that a restored archive lacks
  */
-record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Position noted) {
-    static LostEnd recorded(Position noted) {
-        return new LostEnd(null, Map.of(), noted);
+record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Position recordedThrough) {
+    static LostEnd recorded(Position recordedThrough) {
+        return new LostEnd(null, Map.of(), recordedThrough);
     }
 
     /** Returns this state with a further loss. {@code known} is the archive's end before that loss. */
     LostEnd and(ArchiveTotals known) {
         Map<Integer, Long> highest = new TreeMap<>(ordinals);
         known.stripes().forEach((stripe, count) -> highest.merge(stripe, count.lastOrdinal(), Math::max));
-        return new LostEnd(known, Map.copyOf(highest), noted);
+        return new LostEnd(known, Map.copyOf(highest), recordedThrough);
     }
 
     /** Returns the state for an archive that has reached the lost end again. The lost ordinals stay in use. */
     LostEnd repaired() {
-        return new LostEnd(null, ordinals, noted);
+        return new LostEnd(null, ordinals, recordedThrough);
     }
 
     /** The end that was lost, or else the present one. */
@@ -37,6 +37,6 @@ record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Posi
 
     /** The newest event that was lost; {@link Position#ZERO} for none. */
     Position last() {
-        return totals == null ? noted : Position.max(noted, totals.last);
+        return totals == null ? recordedThrough : Position.max(recordedThrough, totals.last);
     }
 }

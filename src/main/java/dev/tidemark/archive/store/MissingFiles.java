@@ -45,7 +45,7 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         int files = lease.files();
         ArchiveTotals previous = null;
         for (int file = first; file < files; file++) {
-            ArchiveTotals head = null;
+            ArchiveTotals atStart = null;
             if (reader.read(lease.cycle(file), 0) == Found.EXCERPT
                     && reader.excerpt().isWaypoint()) {
                 ArchiveTotals before = new ArchiveTotals();
@@ -59,9 +59,9 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                     long written = before.earlierBytes - previous.earlierBytes;
                     missing = missing.freed(written - lease.end(file - 1, rule, previous, before));
                 }
-                head = before;
+                atStart = before;
             }
-            previous = head;
+            previous = atStart;
             if (missing.earliest.equals(Position.ZERO)) {
                 missing = missing.from(firstEvent(reader, lease.cycle(file), lease.count(file)));
             } else if (files > FILES_CHECKED_MAX) {

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the roll files of one archive, and opens them in the queue library on demand. A {@link StreamArchive} owns
  * this object. Any thread may take a {@link ReaderLease}, which keeps the files open.
+ *
+ * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. A <i>lease</i> is
+ * here one reader's or writer's access to the files, and has no time limit.
  */
 public final class OpenFiles {
     private final StreamArchive owner;

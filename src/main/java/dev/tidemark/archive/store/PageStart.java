@@ -109,6 +109,7 @@ public final class PageStart {
         return false;
     }
 
+    /** Counts an event, or a hole if the weight is 0. Returns true if the search is over. */
     private boolean take(Position id, long weight) {
         boolean inRange = id.compareTo(from) >= 0;
         if (isFull() && inRange) {

@@ -13,7 +13,9 @@ import java.util.List;
 
 /**
  * A fast path that reads only payloads, without rendering each event as JSON. It handles only intact events within one
- * file. The caller needs a {@link ForwardRead} for damage, losses, and the step to the next file. Blocks.
+ * file. The caller needs a {@link ForwardRead} for damage, losses, and the step to the next file. The calls block.
+ *
+ * <p>A {@link ReaderLease} is one reader's access to the archive's files.
  */
 public final class PayloadRead {
     /** The payload of an event. Its bytes must not be modified. */
@@ -42,6 +44,7 @@ public final class PayloadRead {
                 && reader.read(start.cycle(), index) == Found.EXCERPT) {
             Excerpt excerpt = reader.excerpt();
             boolean isNew = excerpt.compareKey(seen) > 0;
+            // Stop at events beyond the limit, and at anything else but a waypoint that shows no missing events.
             if (excerpt.hasEvents() ? excerpt.compareKey(limit) > 0 : isNew || !excerpt.isWaypoint()) {
                 break;
             }
@@ -61,10 +64,10 @@ public final class PayloadRead {
      */
     public static List<Payload> around(ReaderLease lease, Position id) {
         List<Payload> read = new ArrayList<>();
-        ExcerptAddress place = new ArchiveSearch(lease).firstAbove(id.previous(), true);
+        ExcerptAddress address = new ArchiveSearch(lease).firstAbove(id.previous(), true);
         ExcerptReader reader = lease.reader();
-        if (place.index() < lease.count(lease.fileOf(place.cycle()))
-                && reader.read(place.cycle(), place.index()) == Found.EXCERPT
+        if (address.index() < lease.count(lease.fileOf(address.cycle()))
+                && reader.read(address.cycle(), address.index()) == Found.EXCERPT
                 && reader.excerpt().hasEvents()) {
             int unused = add(reader.excerpt(), Position.ZERO, read);
         }

@@ -36,7 +36,9 @@ public final class Pruning {
     /** Totals before the oldest file that stays; null if all files stay. */
     private final @Nullable ArchiveTotals cut;
 
+    /** See {@link #next()}. */
     private final Position next;
+
     private final MissingFiles missing;
 
     /** Number of the files that stay. */
@@ -51,8 +53,8 @@ public final class Pruning {
 
     /** Reads the marker: the totals of everything that was pruned. Empty totals if nothing was. */
     public static ArchiveTotals readMarker(Path folder) {
-        ArchiveTotals noted = CleanClose.totals(folder.resolve(FILE));
-        return noted == null ? new ArchiveTotals() : noted;
+        ArchiveTotals marked = CleanClose.totals(folder.resolve(FILE));
+        return marked == null ? new ArchiveTotals() : marked;
     }
 
     /** Writes and fsyncs the marker, which says that everything up to these totals is pruned. */
@@ -104,7 +106,7 @@ public final class Pruning {
         ArchiveTotals start = new ArchiveTotals();
         int first = 0;
         for (int file = 0; file < lease.files(); file++) {
-            ArchiveTotals before = head(lease, file);
+            ArchiveTotals before = totalsBefore(lease, file);
             if (before == null || (file > 0 && endsWithLoss(lease, file - 1))) {
                 continue;
             }
@@ -114,6 +116,7 @@ public final class Pruning {
                         ? lease.end(first, rule, start, before)
                         : before.earlierBytes - start.earlierBytes;
                 long rest = left - DiskUse.ofFiles(ends, file - first);
+                // A large long file stays until the other files fill nine tenths of the limit.
                 boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
                         && ends - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
                         && rest < bytesMax / 10 * 9;
@@ -155,7 +158,7 @@ public final class Pruning {
         int startFile = 0;
         long bytes = 0;
         for (int file = 0; file < lease.files() && bytes < wantedBytes; file++) {
-            ArchiveTotals before = head(lease, file);
+            ArchiveTotals before = totalsBefore(lease, file);
             if (before == null || (file > 0 && endsWithLoss(lease, file - 1))) {
                 continue;
             }
@@ -171,7 +174,7 @@ public final class Pruning {
     }
 
     /** The totals before a file, from its first waypoint; null if that can't be read. */
-    private static @Nullable ArchiveTotals head(ReaderLease lease, int file) {
+    private static @Nullable ArchiveTotals totalsBefore(ReaderLease lease, int file) {
         ExcerptReader reader = lease.reader();
         if (reader.read(lease.cycle(file), 0) != Found.EXCERPT
                 || !reader.excerpt().isWaypoint()) {

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A reader's access to an archive, with the view and the list of files of one moment. A {@code file} argument is an
  * index into that list. One thread; must be closed.
+ *
+ * <p>Unlike a shard's lease, this one has no time limit. A <i>cycle</i> is the number of a roll file's day or hour.
  */
 public abstract class ReaderLease implements AutoCloseable {
     final int[] cycles;

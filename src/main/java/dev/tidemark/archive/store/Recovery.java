@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Distances here count a block as its number of events, and any other excerpt as one. So a start reads no more than
  * it would without blocks, and old damage isn't mistaken for a power loss.
+ *
+ * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. <i>Forced</i>
+ * means fsynced.
  */
 public final class Recovery {
     /** Greatest distance that is appended without an fsync. */
@@ -157,6 +160,7 @@ public final class Recovery {
             RollFileReader reader = queue.borrow();
             long indexed = reader.count(cycle);
             ArchiveTotals end = find(reader, cycle, indexed, marker);
+            // The end is good if the forward read, the index, the backward read and the header all agree on it.
             boolean good = end.count >= indexed
                     && stop == Found.NOTHING
                     && reader.lastFromEnd(cycle) == end.count - 1
@@ -185,10 +189,10 @@ public final class Recovery {
     private static boolean headerIsAhead(Path file, RollFileReader reader, ArchiveTotals end) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             RollFileHeader header = new RollFileHeader(channel);
-            boolean placeIsAhead = header.lastOffset() >= end.end && !header.isPage(header.lastOffset());
+            boolean offsetIsAhead = header.lastOffset() >= end.end && !header.isPage(header.lastOffset());
             // The end of a damaged excerpt isn't known.
             return end.count > 0
-                    && (placeIsAhead || header.lastKnown() >= end.count)
+                    && (offsetIsAhead || header.lastKnown() >= end.count)
                     && reader.read(end.cycle, end.count - 1) == Found.EXCERPT;
         }
     }
@@ -210,10 +214,10 @@ public final class Recovery {
         }
         long forced = reader.back(cycle, indexed, UNFORCED_MAX);
         // Step back far enough that a waypoint lies between this point and `forced`.
-        long behindStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
-        long start = reader.back(cycle, behindStart, Limits.SLICE_EVENTS_MAX);
+        long afterStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
+        long start = reader.back(cycle, afterStart, Limits.SLICE_EVENTS_MAX);
         if (start > 0 && reader.read(cycle, start) != Found.EXCERPT) {
-            start = reader.jump(cycle, start, behindStart);
+            start = reader.jump(cycle, start, afterStart);
         }
         forced = forced(reader, cycle, forced, indexed);
         ArchiveTotals end = new ArchiveTotals();

@@ -30,7 +30,7 @@ final class SliceBlocks {
     private static final int FRAME_BYTES = 8;
 
     /**
-     * Consecutive events of the slice.
+     * Consecutive events of the slice. Unrelated to the pieces of the shared queue.
      *
      * @param block these events, compressed; null if each is written as its own excerpt
      */
@@ -96,6 +96,7 @@ final class SliceBlocks {
                     add(slice.chunk(), i++);
                 }
             }
+            // A reused block may reach into the next slice, whose first events are then done.
             taken = i - slice.to();
         }
         finish();

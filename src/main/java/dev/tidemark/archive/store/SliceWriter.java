@@ -29,6 +29,10 @@ import java.util.TreeSet;
 /**
  * Appends to one archive's files, and fsyncs them. One thread at a time. After any exception, nothing since the last
  * publication can be trusted: the {@link StreamArchive} repairs the files and calls {@link #startAt}.
+ *
+ * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. A file's
+ * <i>index</i> has the offset of every 256th excerpt, or of every 16th in a file for blocks. <i>Forced</i> means
+ * fsynced.
  */
 final class SliceWriter {
     /**
@@ -47,7 +51,10 @@ final class SliceWriter {
     private final ArchiveFolder folder;
     private ArchiveTotals appended = new ArchiveTotals();
     private ArchiveTotals forced = new ArchiveTotals();
+
+    /** Cycles of the files that were written since the last fsync. */
     private final TreeSet<Integer> touched = new TreeSet<>();
+
     private boolean directoryTouched;
     /** Distance that was appended since the last fsync, see {@link dev.tidemark.archive.format.Excerpt#span}. */
     private long unforced;

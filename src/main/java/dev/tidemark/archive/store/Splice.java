@@ -110,6 +110,7 @@ public final class Splice {
                 : waiting.view().ordinal(waiting.count() - 1);
     }
 
+    /** Handles a waypoint. If it begins a part and counts ordinals that haven't come, records these as lost. */
     private void waypoint(boolean beginsPart) {
         if (excerpt.cycle() > cycle) {
             flush();
@@ -142,6 +143,7 @@ public final class Splice {
         }
     }
 
+    /** Copies a record of lost or void ordinals, as far as the result doesn't account for them yet. */
     private void missing() {
         OrdinalRange ordinals = excerpt.ordinals();
         boolean isNew = excerpt.compareKey(known) > 0 || ordinals.first() > knownOrdinal;

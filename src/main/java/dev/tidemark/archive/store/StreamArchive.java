@@ -92,7 +92,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
     private volatile boolean opened;
+
+    /** The end that the archive had before its newest files were lost, if any were. */
     private volatile LostEnd lostEnd;
+
     private volatile Position knownForced = Position.ZERO;
 
     // Guarded by `writing`.
@@ -298,6 +301,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 knownForced);
     }
 
+    /** Adopts an end that the files really have: publishes it, and lets the writer continue there. */
     private void takeUp(ArchiveTotals end) {
         int[] cycles = folder.cycles();
         files.rewritten(cycles, () -> view = view.next(end, view.missing(), cycles.length));
@@ -419,9 +423,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /**
-     * Reads a page, and records its damaged ranges for mending. Throws instead if the page has damage and the archive's
-     * end has changed. That isn't reported as a gap yet, because the files may come back, or the live log may still
-     * have the events. The next fold decides.
+     * Reads a page, and records its damaged ranges for a repair. Throws instead if the page has damage and the
+     * archive's end has changed. That isn't reported as a gap yet, because the files may come back, or the live log may
+     * still have the events. The next fold decides.
      */
     private ArchivePage page(Position after, Position through, Function<ArchiveRead, ArchivePage> read) {
         ArchivePage page = read(
@@ -664,13 +668,14 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     public boolean repairHoles(List<Slice> events) {
         writing.lock();
         try {
+            // Throws if the folder is gone, and corrects the end if files were lost.
             Position unused = verify();
             ArchiveTotals end = view.end().copy();
-            boolean mended;
+            boolean isRepaired;
             try (ReaderLease lease = files.lease()) {
                 FileRepair repair =
                         new FileRepair(lease.reader(), end, folder.generation(), events, archive.writesBlocks());
-                mended = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
+                isRepaired = new FileRewrite(folder, archive.blockBytes(), archive.disk(), files.reserveBytes())
                         .rewriteRepaired(repair, end);
             } catch (IOException e) {
                 // The file may already be replaced. The next verification of the end finds that out.
@@ -678,12 +683,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 needsRepair = true;
                 throw Disk.failed("the archive of " + id + " can't be mended", e);
             }
-            if (mended) {
+            if (isRepaired) {
                 takeUp(end);
                 holes.forget();
                 archive.faults().repaired(id, files.name(end.cycle), 0);
             }
-            return mended;
+            return isRepaired;
         } finally {
             writing.unlock();
         }

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An archive of which this owner has only the end. A read that may need any of its events fails, because an empty page
- * would hide them.
+ * An archive of which an interim owner has only a summary, the {@link StreamEnd}. A read that may need any of its
+ * events fails, because an empty page would hide them.
  *
  * @param copied the position up to which the tier has the stream
  * @param held serves the descending reads of a journal; null for other streams
@@ -107,8 +107,8 @@ record EndOnlyArchive(
                 : page(isRemote(before, from));
     }
 
-    private ArchivePage page(boolean isFar) {
-        if (isFar) {
+    private ArchivePage page(boolean needsTier) {
+        if (needsTier) {
             throw InterimLimits.needsTier(stream.name());
         }
         return new ArchivePage(

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The streams of a shard as Redis had them at a take-over. The end of an idle stream is parsed only when it is needed.
  * Any thread.
+ *
+ * <p>A stream's <i>end</i> is the summary of its archive that the previous owner has stored in Redis ({@link EndText}).
+ * An interim owner serves from these.
  */
 public final class EndTable implements YoungStreams {
 
@@ -122,6 +125,7 @@ public final class EndTable implements YoungStreams {
         }
         StreamEnd end = found.end();
         Position last = end.count().watermark();
+        // The stream has lost events, or its archive once reached further than it does now.
         boolean isDoubted =
                 end.count().lost() > 0 || end.stripes().get(0).archived().once().isAfter(last);
         return new Young(
@@ -137,6 +141,7 @@ public final class EndTable implements YoungStreams {
 
     @Override
     public boolean has(StreamId stream) {
+        // The text ends with the record, which has the generation in quotes. That spares parsing it.
         return idle.getOrDefault(stream.name().value(), "")
                 .contains('"' + stream.generation().toString() + '"');
     }

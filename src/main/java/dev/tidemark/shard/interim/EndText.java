@@ -27,7 +27,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream's end as Redis has it. A change of this layout needs another {@link TrustMarker#LAYOUT}.
+ * A stream's <i>end</i>, the summary of its archive ({@link StreamEnd}), as Redis stores it for an interim owner. A
+ * change of this layout needs another {@link TrustMarker#LAYOUT}.
  *
  * <pre>
  *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
@@ -36,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * A list has its length in front, and a part that may be missing counts as a list.
+ *
+ * <p>A stripe's fields after its count are those of {@link Archived}. The <i>open ranges</i> are ordinals that aren't
+ * archived yet although higher ones are. The <i>untold gap</i> is an archived loss that no event follows. <i>Once</i>
+ * is the newest event that was ever archived, even if its file is lost.
  *
  * @param isIdle true if the stream has no keys in Redis, unless the registry names it
  * @param copied the position up to which the tier has the stream

@@ -30,7 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the ends of a shard's streams to Redis. An end is written after each upload, and only then may the uploaded
+ * Writes the <i>ends</i> of a shard's streams to Redis. An end is a summary of a stream's archive ({@link EndText}),
+ * from which an interim owner can serve the stream. An end is written after each upload, and only then may the uploaded
  * events be trimmed. So Redis has all events above each end, and a stream without an end has all its events there. Any
  * thread.
  */
@@ -84,11 +85,16 @@ public final class EndWriter {
 
     private final StoredEnds table;
     private final long epoch;
+
+    /** The text that the voucher carries for the next owner. */
     private final String note;
+
     private final Ports shard;
     private final CallerContext callers;
-    private final KeyedSerializer<StreamId> turns;
+    private final KeyedSerializer<StreamId> writesByStream;
     private final TrustMarker voucher;
+
+    /** Numbers the ends, so that a later one can be told from an earlier one. */
     private final AtomicLong numbers = new AtomicLong();
 
     /** Has only the streams that are awake. */
@@ -96,6 +102,8 @@ public final class EndWriter {
 
     // Guarded by this.
     private final Set<KeeperStream> due = new LinkedHashSet<>();
+
+    /** Number of the writes from {@link #due} that are in progress. */
     private int writing;
 
     public EndWriter(StoredEnds table, long epoch, String note, Ports shard, CallerContext callers) {
@@ -104,7 +112,7 @@ public final class EndWriter {
         this.note = note;
         this.shard = shard;
         this.callers = callers;
-        turns = new KeyedSerializer<>(callers);
+        writesByStream = new KeyedSerializer<>(callers);
         voucher = new TrustMarker(table, epoch);
     }
 
@@ -139,6 +147,7 @@ public final class EndWriter {
         }
     }
 
+    /** True if the tier has more of an awake stream than its end in Redis shows. */
     private boolean isBehind(KeeperStream stream) {
         return !stream.isDeleted()
                 && !stream.isIdle()
@@ -181,14 +190,14 @@ public final class EndWriter {
     /** Writes the end now, if the tier has more of the stream than the end in Redis shows. */
     public Future<Void> catchUp(KeeperStream stream) {
         // The pause keeps a long queue of such calls from overflowing the stack.
-        return turns.run(
+        return writesByStream.run(
                 stream.id(),
                 () -> isBehind(stream) ? write(stream, false) : shard.pause(0).mapEmpty());
     }
 
     /** Writes the end of a stream that is about to lose its keys. */
     public Future<Void> writeBeforeIdle(KeeperStream stream) {
-        return turns.run(stream.id(), () -> write(stream, true));
+        return writesByStream.run(stream.id(), () -> write(stream, true));
     }
 
     /**
@@ -201,14 +210,14 @@ public final class EndWriter {
         return copied;
     }
 
-    private Future<Void> write(KeeperStream stream, boolean rests) {
+    private Future<Void> write(KeeperStream stream, boolean becomesIdle) {
         StreamId id = stream.id();
         Position copied = beginWrite(id);
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {
                     boolean isIdle =
-                            rests || stream.isIdle() || stream.idleState().isUnopened();
+                            becomesIdle || stream.isIdle() || stream.idleState().isUnopened();
                     return table.write(
                             id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
                 })
@@ -260,17 +269,17 @@ public final class EndWriter {
      * their deletion to the next owner.
      */
     private Future<Void> checkRegistry() {
-        return strangers()
+        return registeredButUnknown()
                 .compose(first -> first.isEmpty()
                         ? Future.succeededFuture()
                         : shard.pause(SETTLED_MS)
-                                .compose(passed -> strangers())
+                                .compose(passed -> registeredButUnknown())
                                 .compose(second -> Collections.disjoint(first, second)
                                         ? Future.succeededFuture()
                                         : Future.failedFuture("Redis names streams that are deleted")));
     }
 
-    private Future<Set<StreamId>> strangers() {
+    private Future<Set<StreamId>> registeredButUnknown() {
         return table.registered()
                 .map(all -> all.entrySet().stream()
                         .map(entry -> RecordText.described(entry.getKey(), entry.getValue()))
@@ -294,7 +303,7 @@ public final class EndWriter {
         while (some.size() < AT_ONCE && left.hasNext()) {
             KeeperStream stream = shard.find(new StreamName(left.next()));
             if (stream != null && isDue.test(stream)) {
-                some.add(turns.run(stream.id(), () -> write(stream, false)));
+                some.add(writesByStream.run(stream.id(), () -> write(stream, false)));
             }
         }
         if (some.isEmpty()) {

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Replaces the disk for an owner that serves from Redis alone. Such an owner folds, uploads and trims nothing, and
  * stores records only in Redis. So the next owner finds the tier as the previous one has left it, and recovers the rest
  * as after any kill. Any thread.
+ *
+ * <p>A stream's <i>end</i> is the summary of its archive that the previous owner has stored in Redis. A <i>key</i> is a
+ * stripe's Redis key.
  */
 public final class Interim implements ArchivedState, RecordStore {
 
@@ -91,6 +94,8 @@ public final class Interim implements ArchivedState, RecordStore {
                 .map(key -> (needsKey && !key.exists())
                         || (hidesLoss(found, key) && (known == null || !Mint.isFenceOf(known, key.lastGenerated()))));
         Future<LiveLogPage> range = reader.range(stream.stripe(stripe), archived.watermark(), Position.MAX, 1);
+        // Refuse if Redis hides a loss, if the archive has lost its newest events, or if the live log doesn't continue
+        // the archive without a missing ordinal.
         return Future.all(hidesLoss, range)
                 .map(both -> range.result())
                 .compose(above -> hidesLoss.result()

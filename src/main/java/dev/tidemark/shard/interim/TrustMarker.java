@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A marker in Redis by which an owner guarantees that Redis has the end of each stream whose events it may lack.
- * Without a valid voucher there is no interim owner. A voucher is valid only for the next owner, and only in the same
- * run of Redis, because a Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no
- * voucher of its epoch.
+ * The <i>voucher</i>: a marker in Redis by which an owner guarantees that Redis has the <i>end</i> of each stream whose
+ * events may have been trimmed. An end is a summary of the stream's archive ({@link EndText}). Without a valid voucher
+ * there is no interim owner. A voucher is valid only for the next owner, and only in the same run of Redis, because a
+ * Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no voucher of its epoch.
  *
  * <p>Only an owner that may serve has the voucher, so its text ends with that owner's <em>note</em> for the next one.
  * Older versions compare only the beginning, and write no note. One context.
@@ -39,7 +39,7 @@ public final class TrustMarker {
      * The beginning of a voucher. The number of renewals and the note follow. It is valid only for a build that knows
      * the same formats, because an interim owner doesn't see the tier's marker of a newer one.
      */
-    private static String head(long epoch, String history) {
+    private static String prefix(long epoch, String history) {
         return LAYOUT + "." + StoredFormat.newest() + " " + epoch + " " + history + " ";
     }
 
@@ -60,18 +60,18 @@ public final class TrustMarker {
         Future<String> history = table.runIds();
         return table.voucher()
                 .compose(found -> history.map(same -> {
-                    String head = head(predecessor, same);
-                    if (same.isEmpty() || !found.startsWith(head)) {
+                    String prefix = prefix(predecessor, same);
+                    if (same.isEmpty() || !found.startsWith(prefix)) {
                         return Optional.empty();
                     }
-                    int blank = found.indexOf(' ', head.length());
+                    int blank = found.indexOf(' ', prefix.length());
                     return Optional.of(new Left(found, same, blank < 0 ? "" : found.substring(blank + 1)));
                 }));
     }
 
     /** Replaces the previous owner's voucher with this owner's. Only for an owner that may serve. */
     public Future<Void> inherit(Left left, String note) {
-        return table.replaceVoucher(left.text, head(epoch, left.history) + 0 + " " + note);
+        return table.replaceVoucher(left.text, prefix(epoch, left.history) + 0 + " " + note);
     }
 
     /**
@@ -85,10 +85,10 @@ public final class TrustMarker {
                 .compose(history -> history.isEmpty()
                         ? Future.succeededFuture()
                         : table.voucher().compose(found -> {
-                            String head = head(epoch, history);
+                            String prefix = prefix(epoch, history);
                             // The last renewal may have been stored without a response.
-                            boolean isGood = found.startsWith(head + renewals + " ")
-                                    || found.startsWith(head + (renewals + 1) + " ");
+                            boolean isGood = found.startsWith(prefix + renewals + " ")
+                                    || found.startsWith(prefix + (renewals + 1) + " ");
                             // A placeholder for the voucher: if Redis loses the table while it is written, it loses
                             // this too.
                             String begun = "unfinished " + epoch;
@@ -99,7 +99,7 @@ public final class TrustMarker {
                                             .compose(empty -> writeAll.get())
                                             .map(begun);
                             return present.compose(text -> table.replaceVoucher(
-                                            text, withdrawn ? WITHDRAWN : head + (renewals + 1) + " " + note))
+                                            text, withdrawn ? WITHDRAWN : prefix + (renewals + 1) + " " + note))
                                     .onSuccess(renewed -> renewals++);
                         }));
     }

@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
  * The heartbeat is rewritten in any Redis. The start's marker is written only once, so it still shows later that Redis
  * has gone back to before that start.
  * No append waits for any of this. Any thread.
+ *
+ * <p>A <i>beat</i> is a heartbeat, which the server writes to Redis every few seconds.
  */
 public final class ProgressMarks {
     /** Interval of the heartbeats. */

@@ -11,6 +11,10 @@ import java.util.Optional;
 /**
  * The state that the previous owner left, as far as it can be trusted. A pure function of the {@link Evidence}.
  *
+ * <p>A reservation is <i>outdated</i> if a later owner has run that it knows nothing of. It is <i>restored</i> if it
+ * came through Redis from another data directory. The acknowledgements are <i>exact</i> if their file has all of them,
+ * because the machine hasn't restarted.
+ *
  * @param startMs time at which ids continue, Unix milliseconds
  * @param clean true if the previous owner stopped cleanly
  * @param stop frontiers of the streams when that owner stopped
@@ -45,6 +49,8 @@ public record RecoveredState(
         boolean redisMayHaveLost = left.suspectsLoss(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
+        // A new loss is suspected if an older copy may hide one, or if Redis may have lost events and the stored
+        // acknowledgements can't show which.
         String reason = outdated ? "the archive is newer than the rest of the data directory" : doubt(left, evidence);
         String doubt = olderCopy(left, evidence)
                 .orElse(redisMayHaveLost && !reason.isEmpty() ? inWords(reason, evidence.claims()) : "");
@@ -57,6 +63,7 @@ public record RecoveredState(
                         IdReservation.plausible(evidence.claims().idsBelowMs(), evidence.nowMs()))
                 : left.highMs();
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
+        // Choose a new mark for a new suspicion, and for an old one that an older version has stored without a mark.
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
         return new RecoveredState(
                 startMs,

@@ -14,6 +14,9 @@ import io.vertx.core.Future;
  * Compares the reservation in Redis with its copy in the tier, during a take-over. The comparison detects a loss,
  * refuses a run of Redis that the shard has left, and waits out the lease of an owner on another primary. The steps
  * never overlap; any thread reads.
+ *
+ * <p>The shard has <i>left</i> a run of Redis once an owner has moved from it to another primary. A <i>listing</i> is
+ * one of the tier's claims, and shows the copy too.
  */
 final class CopyCheck {
     private final Machine machine;
@@ -21,11 +24,13 @@ final class CopyCheck {
     private final ReservationCopies copies;
     private final boolean isUnsafe;
 
+    /** The reservation that Redis has. */
     private volatile LastReservation found = LastReservation.of("", "", 0);
 
     /** The copy in the listing that followed this owner's claim. */
     private volatile ReservationCopy copy = ReservationCopy.NONE;
 
+    /** Completes when no earlier owner can still serve on another primary. */
     private volatile Future<?> leaseEnded = Future.succeededFuture();
 
     /** True if the last owner has ended its term in the tier, so that no owner serves. */

@@ -154,6 +154,7 @@ public final class LocalState implements ShardState {
                 ? Future.succeededFuture()
                 : machine.vertx()
                         .executeBlocking(Executors.callable(() -> {
+                            // Reading loads the file's progress, which ProgressMarks compares with Redis.
                             var unused = file.read();
                         }))
                         .compose(read -> ProgressMarks.open(
@@ -168,6 +169,10 @@ public final class LocalState implements ShardState {
      */
     private record Filled(boolean isCompared, Map<StreamRecord, Position> marked) {}
 
+    /**
+     * The streams on disk: the shared queue, the folders, and the result of
+     * {@link #accepted(DataDirectory, StreamRecords.Listing, Archive, Clock)}.
+     */
     private record Listed(
             SharedFiles.Opened young, StreamRecords.Listing folders, Map<StreamRecord, Position> accepted) {}
 
@@ -227,6 +232,7 @@ public final class LocalState implements ShardState {
         return taken;
     }
 
+    /** Throws if the listing has a member of a spread stream, which a single server can't serve. */
     private static StreamRecords.Listing unlessSpread(StreamRecords.Listing listing) {
         listing.streams().forEach(record -> TierStart.unlessSpread(record, "the data directory"));
         listing.absent().forEach(record -> TierStart.unlessSpread(record, "Redis"));
@@ -250,6 +256,7 @@ public final class LocalState implements ShardState {
                             LongFiles.markNew(data);
                             SharedFiles.markNew(data);
                         }
+                        // Throws if only a tier has the directory's older events.
                         var unused = TierStart.withoutTier(data);
                         return new Filled(false, Map.of());
                     },

@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * Copies begin with {@link StoredFormat#TERMS}. Any thread; one reservation at a time.
+ *
+ * <p>A <i>replica</i> is one of Redis. The shard has <i>left</i> a run once an owner has moved from it to another
+ * primary. A stripe is <i>cut off</i> from the moment that its connection breaks until its next fence.
  */
 final class ReservationCopies implements Replicas.Witness {
     private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
@@ -78,11 +81,20 @@ final class ReservationCopies implements Replicas.Witness {
      */
     private final boolean isRedisCluster;
 
+    /** True once copies are stored in the tier. */
     private volatile boolean hasBegun;
+
+    /**
+     * True from {@link #beginWhileServing} until the first copy is stored. Appends don't wait for the tier meanwhile.
+     */
     private volatile boolean isFirstCopyDue;
+
     private volatile long clockLeadMs;
     private volatile Future<?> lastCopy = Future.succeededFuture();
+
+    /** True if the last copy that was needed has failed. */
     private volatile boolean waits;
+
     private volatile @Nullable Serving serving;
 
     /** True if the last reservation says that only this Redis has the events. */
@@ -95,15 +107,34 @@ final class ReservationCopies implements Replicas.Witness {
     private volatile boolean isRecorded;
 
     // Guarded by this.
+    /** Number of the newest reservation that was sent to Redis. */
     private long number;
+
+    /** Number of the newest reservation that Redis has confirmed. */
     private long confirmedNumber;
+
+    /** The limit of ids in that confirmed reservation. */
     private long confirmedHighMs;
+
+    /** Number of the copies that have only announced a run of Redis. */
     private long moves;
+
+    /** Counts the copies, to give each its own temporary file. */
     private long requests;
+
+    /** The run of Redis that this owner uses. */
     private String run = "";
+
+    /** Time of the last change of that run. */
     private long movedNs;
+
+    /** True if the shard may use a run that it has left, because no earlier owner serves. */
     private boolean mayReturn;
+
+    /** True after {@link #last}. */
     private boolean hasEnded;
+
+    /** Number of replicas that the last reservation names. */
     private int replicasWritten;
 
     /** True if a new run may lack events that no replica had, until a reservation finds all stripes reconnected. */
@@ -284,6 +315,7 @@ final class ReservationCopies implements Replicas.Witness {
                 .mapEmpty();
     }
 
+    /** True shortly after a change of Redis, while stripes still reconnect; see {@link #FENCES_MS}. */
     private boolean awaitsFences() {
         return isNewRun && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS) && isCutOff();
     }
@@ -385,6 +417,10 @@ final class ReservationCopies implements Replicas.Witness {
         }
     }
 
+    /**
+     * True if the reservation must be written again: a replica lags and the tier doesn't know that yet, or the run or
+     * its replicas have changed.
+     */
     private synchronized boolean isOutdated() {
         Replicas replicas = liveLog.replicas();
         if (replicas.isLagging() && !isRecorded) {

@@ -5,8 +5,16 @@ import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 
 /**
- * The order of the steps by which a new owner claims a cluster's shard. A new step needs a method in {@link Ports}, a
- * call here, and an implementation in {@link TakeOver}.
+ * The order of the steps by which a new owner takes a cluster's shard over. {@link TakeOver} implements the steps, as
+ * {@link Ports}.
+ *
+ * <p>The owner makes two claims. The <i>claim in Redis</i> takes the shard's key prefix, and shuts the old owner out.
+ * Redis can forget that, so the <i>claim in the tier</i>, a numbered object, records the new owner too. Both carry the
+ * owner's epoch.
+ *
+ * <p>The owner may serve once it has the claim in the tier. It may also serve earlier, if the last owner is known to
+ * have ended: it then continues under that owner's claim in the tier (its term). Finally it restores the archives from
+ * the tier, or serves as an interim owner without them.
  */
 public final class Succession {
     /**
@@ -24,7 +32,7 @@ public final class Succession {
         /** Reads the records of the streams, the tombstones and the reservation of ids. */
         Future<?> readRedis();
 
-        /** Stores this owner's epoch in Redis, where the next owner finds it instead of {@link #epochInRedis}. */
+        /** Stores this owner's epoch in Redis. The next owner's {@link #epochInRedis} then returns this epoch. */
         Future<?> noteEpoch();
 
         /** Finds the newest claim in the tier, and returns its epoch; 0 if there is none. */
@@ -34,19 +42,24 @@ public final class Succession {
         Future<Boolean> redisHasStreams();
 
         /**
-         * Stores the claim that follows the one from {@link #seeTierOwner}, and lists the claims again. Fails if a
-         * rival's claim is there, or if the shard has left this run of Redis.
+         * Writes this owner's claim to the tier, numbered after the one that {@link #seeTierOwner} has found, and lists
+         * the claims again. This is only the last step of {@link Succession#claimTier}. Fails if a rival's claim is
+         * there, or if an earlier owner has moved the shard from this run of Redis to another primary.
          *
-         * @param mustBeUsed true if an empty tier is an error
+         * @param mustBeUsed true if the tier must have an earlier claim, because Redis knows streams. An empty tier
+         *     then means that its disk isn't mounted
          */
         Future<?> claimTier(boolean mustBeUsed);
 
-        /** Begins a {@link Succession#claimTier}, unless one is in progress or has succeeded. */
+        /**
+         * Returns the current attempt to claim the tier. If there is none, or the last has failed, begins one by
+         * calling {@link Succession#claimTier}, which lists the tier, checks Redis, and then calls {@link #claimTier}.
+         */
         Future<Long> tierClaim();
 
         /**
-         * Succeeds if the last owner that had the right to serve has ended, so that this owner can continue its term
-         * without a claim. Call {@link #readRedis} first.
+         * Succeeds if the last owner that was permitted to serve has ended. This owner then continues that owner's
+         * term, and needn't wait for its own claim in the tier. Call {@link #readRedis} first.
          */
         Future<?> continueTerm();
 
@@ -57,7 +70,10 @@ public final class Succession {
          */
         Future<?> waitForTier(Future<?> tierClaim);
 
-        /** Takes over the previous owner's {@link dev.tidemark.shard.interim.TrustMarker}, if that is valid. */
+        /**
+         * Takes over the previous owner's voucher ({@link dev.tidemark.shard.interim.TrustMarker}), if that is valid.
+         * The voucher guarantees that Redis has the ends of all streams, which an interim owner needs.
+         */
         Future<?> inheritVoucher();
 
         /**
@@ -68,14 +84,15 @@ public final class Succession {
         Future<Boolean> isInterim(Future<?> tierClaim);
 
         /**
-         * Writes archives and records to the directory. True if the previous claim marks a clean stop with exactly
-         * these archives.
+         * Writes the tier's archives and records to the data directory. True if the previous owner has left the marker
+         * of a clean stop in the tier, and the marker matches these archives.
          */
         Future<Boolean> restore();
 
         /**
-         * Adds the evidence of the reservation's copy in the tier. Completes when the lease of any earlier owner on
-         * another primary has ended.
+         * Compares the id reservation in Redis with its copy in the tier, and adds the result to {@code claims}: an
+         * older reservation in Redis shows a loss. Completes when the lease of any earlier owner on another primary has
+         * ended.
          */
         Future<Evidence.Claims> compareCopy(Evidence.Claims claims);
 
@@ -89,8 +106,8 @@ public final class Succession {
     private Succession() {}
 
     /**
-     * Takes the shard over. Redis is claimed first, because only then its data can't change any more, and the tier
-     * second.
+     * Takes the shard over. Redis is claimed first, because the old owner can change its data until then. Redis is then
+     * read while the tier is claimed.
      *
      * @param doubted true if other nodes know that Redis may have lost events of this shard
      */
@@ -98,38 +115,46 @@ public final class Succession {
         return ports.claimRedis().compose(ours -> {
             Future<?> read = ports.readRedis();
             Future<Long> first = ports.tierClaim();
-            // Even after a failure, wait for the claim, because it uses the data directory.
+            // If the read fails, still wait for the attempt to claim the tier. That attempt writes to the data
+            // directory, which the failed start is about to release.
             return read.recover(failure -> first.transform(ended -> Future.failedFuture(failure)))
-                    .compose(known -> rightToServe(ports, first))
-                    .compose(right -> ports.inheritVoucher().compose(inherited -> begin(ports, right.claim, doubted)));
+                    .compose(known -> awaitPermission(ports, first))
+                    .compose(permitted -> ports.inheritVoucher().compose(inherited -> begin(ports, permitted.claim, doubted)));
         });
     }
 
     /**
-     * The right to serve.
+     * The permission to serve, which {@link #awaitPermission} waits for. A record, because a future can't well return a
+     * future.
      *
-     * @param claim the last attempt to claim the tier; returns the epoch that the tier had before
+     * @param claim the last attempt to claim the tier, which may be unfinished or have failed; its result is the epoch
+     *     of the tier's previous claim
      */
-    private record Right(Future<Long> claim) {}
+    private record Permission(Future<Long> claim) {}
 
     /**
      * Waits until no earlier owner can serve beside this one, even on a Redis that has lost the new claim. An earlier
      * owner has either ended, or will find the new claim in the tier.
      */
-    private static Future<Right> rightToServe(Ports ports, Future<Long> claim) {
-        Future<?> right = Future.any(claim, ports.continueTerm());
+    private static Future<Permission> awaitPermission(Ports ports, Future<Long> claim) {
+        // Either of the two permits serving. If neither succeeds before the pause ends, try again.
+        Future<?> permitted = Future.any(claim, ports.continueTerm());
         Future<?> waited = ports.waitForTier(claim);
-        return Future.any(right, waited)
-                .transform(ended -> right.succeeded()
-                        ? Future.succeededFuture(new Right(claim))
-                        : waited.compose(again -> rightToServe(ports, ports.tierClaim())));
+        return Future.any(permitted, waited)
+                .transform(ended -> permitted.succeeded()
+                        ? Future.succeededFuture(new Permission(claim))
+                        : waited.compose(again -> awaitPermission(ports, ports.tierClaim())));
     }
 
+    /**
+     * Prepares the data directory of an owner that may serve, and returns the evidence about earlier owners. An interim
+     * owner gets only the id reservation. Any other waits for its claim in the tier, and restores the archives first.
+     */
     private static Future<Evidence.Claims> begin(Ports ports, Future<Long> claim, boolean doubted) {
         return ports.isInterim(claim)
                 .compose(isInterim -> isInterim
-                        ? ports.inheritReservation(false)
-                                .map(new Evidence.Claims(ports.epochInRedis(), 0, doubted, false))
+                        ? ports.inheritReservation(/* ofMark= */ false)
+                                .map(new Evidence.Claims(ports.epochInRedis(), /* epochInTier= */ 0, doubted, /* tierIsWhole= */ false))
                         : claim.compose(epochInTier -> ports.restore()
                                 .compose(whole -> ports.inheritReservation(whole)
                                         .map(new Evidence.Claims(ports.epochInRedis(), epochInTier, doubted, whole)))))
@@ -137,26 +162,29 @@ public final class Succession {
     }
 
     /**
-     * True if an owner has permanently lost one of its two claims. A failover may restore its claim in Redis, but never
-     * the one in the tier.
+     * True if an owner must stop, because a later owner has replaced its claim in Redis or its claim in the tier. Both
+     * are checked: a failover of Redis may bring the old claim back there, but a later claim in the tier stays.
      */
     public static boolean isFenced(boolean inRedis, TierOwner tier) {
         return inRedis || tier.isFenced();
     }
 
     /**
-     * Claims the tier. Between the listing and the claim, a request goes to Redis that succeeds only while this owner
-     * has the prefix. So a server that was paused during its start can't override its successor.
+     * One attempt to claim the tier; returns the epoch of the tier's previous claim. Between the listing and the claim,
+     * a request goes to Redis that succeeds only while this owner has the prefix. So a server that was paused during
+     * its start can't override its successor.
      *
-     * <p>The next owner treats a higher epoch in the tier than in Redis as a loss. So Redis gets the new epoch before
-     * the tier does, unless there is such a loss: that must stay visible until a start has recorded it.
+     * <p>A higher epoch in the tier than in Redis shows that Redis has forgotten an owner, and perhaps its events. So
+     * Redis gets the new epoch before the tier does, or the next owner would see a loss that never happened. But if the
+     * tier's epoch is higher already, Redis keeps its old one. The loss then stays visible until a start has recorded
+     * it.
      */
     static Future<Long> claimTier(Ports ports) {
-        return ports.seeTierOwner().compose(seen -> {
-            Future<?> noted = seen > ports.epochInRedis() ? Future.succeededFuture() : ports.noteEpoch();
+        return ports.seeTierOwner().compose(epochInTier -> {
+            Future<?> epochStored = epochInTier > ports.epochInRedis() ? Future.succeededFuture() : ports.noteEpoch();
             return ports.redisHasStreams()
-                    .compose(used -> noted.compose(ours -> ports.claimTier(used)))
-                    .map(seen);
+                    .compose(hasStreams -> epochStored.compose(ours -> ports.claimTier(hasStreams)))
+                    .map(epochInTier);
         });
     }
 }

@@ -61,6 +61,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis
  * may have lost its data.
+ *
+ * <p>{@link Succession} has the order of the steps. The owner claims the shard twice: in Redis, by taking the key
+ * prefix, and in the tier, by storing a numbered object. The <i>ends</i> are summaries of the streams' archives that
+ * each owner keeps in Redis, for an interim successor.
  */
 public final class TakeOver {
 
@@ -91,6 +95,8 @@ public final class TakeOver {
     // Each of these is created by the first step that needs it. The steps never overlap.
     private volatile @Nullable Restore restore;
     private volatile @Nullable Archive archive;
+
+    /** The live log that {@link #prepare} has connected; null without a preparation. */
     private volatile @Nullable LiveLog connected;
 
     /** The shared queue, if the preparation has read it. */
@@ -103,6 +109,8 @@ public final class TakeOver {
     private volatile @Nullable Executor writer;
 
     private volatile @Nullable Claiming claimed;
+
+    /** True if the previous owner is an interim one. */
     private volatile boolean followsInterim;
 
     /**
@@ -207,10 +215,13 @@ public final class TakeOver {
                 mayCreate,
                 copies,
                 beginCopies,
-                dependencies -> new ClusterStorage(dependencies, epoch, note()));
+                dependencies -> new ClusterStorage(dependencies, epoch, termNoteText()));
     }
 
-    private String note() {
+    /**
+     * The text that this owner adds to its voucher for the next one: its URL and its term. Empty while it has no term.
+     */
+    private String termNoteText() {
         Term ours = term;
         return ours == null ? "" : new TermNote(ownership.url(), ours).text();
     }
@@ -292,6 +303,7 @@ public final class TakeOver {
         return underWay == null ? 0 : underWay.steps();
     }
 
+    /** Restores the tier's streams to the data directory. A second call writes only those that have changed. */
     private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
         Restore same = Objects.requireNonNullElseGet(
                 restore, () -> TierStart.restore(url(), machine.store(url()), machine.clock()));
@@ -322,21 +334,33 @@ public final class TakeOver {
         private final LiveLog liveLog;
 
         private volatile Future<LiveLogParts> live = notAsked();
+
+        /** The records and tombstones that Redis has. */
         private volatile Future<Map<StreamId, StreamRecord>> known = notAsked();
+
+        /** The text of the id reservation in Redis; empty if there is none. */
         private volatile Future<String> reserved = notAsked();
+
         private volatile Future<TierOwner> owner = notAsked();
+
+        /** The name of the tier's newest claim, as {@link #seeTierOwner} has listed it. */
         private volatile String seen = "";
 
         /** The epoch of the last claim of another owner; negative before the first listing. */
         private volatile long epochSeen = -1;
 
+        /** The previous owner's marker of a clean stop; null unless it matches the restored archives. */
         private volatile @Nullable StopMark mark;
+
         private volatile OpenedState.@Nullable Young young;
         private volatile StreamRecords.@Nullable Listing folders;
 
         private final boolean doubted;
         private final TrustMarker voucher;
+
+        /** The previous owner's voucher; empty if there is none, or if Redis can't be trusted. */
         private volatile Future<Optional<TrustMarker.Left>> vouched = notAsked();
+
         private volatile Future<?> epochNoted = notAsked();
 
         /** The streams' ends in Redis; empty if this owner won't be an interim one. */
@@ -364,6 +388,10 @@ public final class TakeOver {
             check = new CopyCheck(machine, liveLog, copies, ownership.isUnsafe());
         }
 
+        /**
+         * The value of a step that hasn't run. It counts as failed, so that a step which is repeated after a failure
+         * also runs the first time.
+         */
         private static <T> Future<T> notAsked() {
             return Future.failedFuture("an earlier step is missing");
         }
@@ -425,8 +453,8 @@ public final class TakeOver {
         }
 
         /**
-         * Withdraws the voucher if the shard has left this run. No further owner then continues the term here before it
-         * has checked the tier.
+         * Withdraws the voucher if the shard has moved from this run of Redis to another primary. No further owner then
+         * continues the term here before it has checked the tier.
          */
         private Future<Long> endTermIfLeft(Throwable failure) {
             return (check.isOnLeftRun() ? voucher.withdraw() : Future.succeededFuture())
@@ -444,17 +472,17 @@ public final class TakeOver {
             if (check.needsTier()) {
                 return Future.failedFuture("this primary may have been replaced");
             }
-            TermNote note = vouched.result()
+            TermNote termNoteText = vouched.result()
                     .flatMap(left -> TermNote.parse(left.note()))
                     .orElse(null);
-            if (note == null) {
+            if (termNoteText == null) {
                 return Future.failedFuture("Redis names no term");
             }
             Future<Boolean> hasEnded =
-                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(note.url());
+                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(termNoteText.url());
             return hasEnded.compose(ended -> {
                 if (ended && term == null) {
-                    term = note.term().continuedBy(epoch, data.id());
+                    term = termNoteText.term().continuedBy(epoch, data.id());
                 }
                 return ended ? Future.succeededFuture() : Future.failedFuture("the last owner may only be paused");
             });
@@ -468,11 +496,12 @@ public final class TakeOver {
         @Override
         public Future<?> inheritVoucher() {
             wait.end();
+            // After a loss in Redis, the ends there can't be trusted either.
             if (check.seesLoss() || (tierClaim.succeeded() && tierClaim.result() > epochInRedis())) {
                 vouched = Future.succeededFuture(Optional.empty());
             }
             return vouched.result()
-                    .<Future<?>>map(left -> Future.all(noteEpoch(), voucher.inherit(left, note())))
+                    .<Future<?>>map(left -> Future.all(noteEpoch(), voucher.inherit(left, termNoteText())))
                     .orElseGet(Future::succeededFuture);
         }
 
@@ -481,6 +510,8 @@ public final class TakeOver {
             if (isPrepared() || vouched.result().isEmpty() || reserved.result().isEmpty()) {
                 return Future.succeededFuture(false);
             }
+            // Serve as an interim owner if fetching would take long: there are many streams, or the tier doesn't accept
+            // the claim soon.
             boolean isLarge = known.result().size() + ends.result().size() / IDLE_PER_FOLDER > FETCHED_MAX;
             Future<?> soon = isLarge
                     ? Future.failedFuture("too many streams")

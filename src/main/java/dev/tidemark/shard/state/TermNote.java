@@ -5,7 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The note in a voucher: the last owner that had the right to serve, and its term.
+ * The text at the end of a voucher. It names the last owner that was permitted to serve, and that owner's term. The
+ * next owner may continue the term if that owner has ended. An <i>heir</i> is a server that has continued the term
+ * already.
  *
  * <pre>
  *   &lt;cluster.url&gt; &lt;name of the claim&gt; &lt;heir&gt;…

@@ -43,7 +43,7 @@ final class ArchiveSurvey implements StartupFolds.Ports {
 
     private static final long IDLE_SURVEY_MS = 600_000;
     /** Delay before the events of killed processes are folded, so that the first clients' streams are opened first. */
-    private static final long ORPHANS_MS = 2_000;
+    private static final long STARTUP_FOLDS_DELAY_MS = 2_000;
 
     private final Storage.Dependencies dependencies;
     private final StreamStore store;
@@ -103,7 +103,7 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         List<LiveStream> known = List.copyOf(streams);
         StartupFolds startupFolds =
                 new StartupFolds(dependencies.liveLog(), dependencies.liveLog(), this, dependencies.clock());
-        dependencies.vertx().setTimer(ORPHANS_MS, timer -> startupFolds.start(known));
+        dependencies.vertx().setTimer(STARTUP_FOLDS_DELAY_MS, timer -> startupFolds.start(known));
     }
 
     /**

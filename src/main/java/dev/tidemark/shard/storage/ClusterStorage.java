@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The storage of a cluster's owner. The next owner won't see this disk, so each record is written to Redis first, and
- * an event counts as durable only once the tier has it. Redis also gets the end of each archive, from which an interim
- * owner can serve.
+ * an event counts as durable only once the tier has it. Redis also gets the <i>end</i> of each archive, a short
+ * summary, from which an interim owner can serve.
  */
 public final class ClusterStorage extends TieredStorage {
     /** Longest wait for Redis to confirm that the voucher is withdrawn. */
@@ -210,6 +210,7 @@ public final class ClusterStorage extends TieredStorage {
                 .onFailure(failure -> stopsInOrder = false);
     }
 
+    /** Logs the streams whose acceptance windows still hold unfolded events. */
     private void nameWindows() {
         TierStop.name(
                 "only Redis has the events in the acceptance window of",

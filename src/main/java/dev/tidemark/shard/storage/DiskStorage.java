@@ -49,6 +49,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The storage of a single server: the fold, and archives in the data directory. An event counts as durable once it is
  * folded.
+ *
+ * <p>A {@link SafeMark} returns a position for each stream, above which events must be kept.
  */
 public class DiskStorage implements Storage {
     private static final Logger LOG = LoggerFactory.getLogger(DiskStorage.class);
@@ -253,7 +255,7 @@ public class DiskStorage implements Storage {
 
     @Override
     public Runnable startIdling(LifetimeRound lives, EventLoop loop) {
-        return young.beginRest(streams(), new ForRest(), lives, loop);
+        return young.beginRest(streams(), new ForIdling(), lives, loop);
     }
 
     @Override
@@ -345,6 +347,7 @@ public class DiskStorage implements Storage {
         }
     }
 
+    /** The callbacks of the shared queue to this shard. */
     private final class ForQueue implements QueueHost {
         @Override
         public Runnable beginMove(StreamId id) {
@@ -384,11 +387,13 @@ public class DiskStorage implements Storage {
         }
     }
 
-    private final class ForRest implements IdleRound.Archives {
+    /** The operations with which streams become idle. */
+    private final class ForIdling implements IdleRound.Archives {
         @Override
         public boolean mayGoIdle(KeeperStream stream) {
             StreamId id = stream.id();
             SharedQueue queue = young.queue();
+            // Only young streams can be idle. A direct stream must be able to become young first.
             boolean isDirect = !queue.catalog().has(id);
             if (isDirect && (!queue.writesPieces() || !stream.settings().arrivesInOrder())) {
                 return false;
@@ -400,6 +405,8 @@ public class DiskStorage implements Storage {
             if (stream.name().isJournal() || (!isDirect && young.idlesWithoutKeys(id))) {
                 return true;
             }
+            // A stream with metrics of its own stays awake. So does one with folded entries in Redis, unless too many
+            // streams are awake.
             return dependencies.options().measured().stream()
                             .noneMatch(stream.name().value()::startsWith)
                     && (fold.status(stream).firstLive().equals(Position.ZERO)

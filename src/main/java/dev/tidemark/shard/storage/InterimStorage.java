@@ -32,8 +32,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of an interim owner, which knows only the end of each archive. It folds, uploads and trims nothing, and
- * can save nothing at a stop. If Redis has lost events, the fence of their stripe shows that to the next owner.
+ * The storage of an interim owner, which knows only the <i>end</i> of each archive, a summary that the previous owner
+ * has stored in Redis. It folds, uploads and trims nothing, and can save nothing at a stop. If Redis has lost events,
+ * the fence of their stripe shows that to the next owner.
  */
 public final class InterimStorage implements Storage {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */
@@ -120,6 +121,7 @@ public final class InterimStorage implements Storage {
         interim.table.awake().forEach(record -> streams.found(catalog.entryFor(record)));
         StreamKeys keys = new StreamKeys(
                 dependencies.liveLog(), stream -> Future.succeededFuture(), stream -> StreamKeys.Left.ENTRIES);
+        // The new object attaches itself to the directory, which can then wake idle streams.
         var unused = IdleStreams.of(streams, interim.table, keys, dependencies.ids().ids);
     }
 

@@ -30,16 +30,19 @@ import org.slf4j.LoggerFactory;
 /**
  * The last fold of a shard that accepts no more appends. Logs which events stay only in Redis, because an operator must
  * know that.
+ *
+ * <p>A stream is <i>closed</i> if this process hasn't opened its stripes. It may still have unfolded events that a
+ * killed process has left in Redis.
  */
 public final class LastFold {
     private static final Logger LOG = LoggerFactory.getLogger(LastFold.class);
     /** Longest wait for the responses to appends in progress. */
     private static final long QUIET_NS = 2_000_000_000L;
 
-    private static final long LOOK_MS = 20;
+    private static final long POLL_MS = 20;
 
     /** Number of closed streams that are checked in Redis at a time. */
-    private static final int LOOKS_MAX = 64;
+    private static final int CHECKS_MAX = 64;
 
     private final Vertx vertx;
     private final Clock clock;
@@ -123,8 +126,8 @@ public final class LastFold {
         closed.removeIf(
                 stream -> stream.snapshot().isOpen() || stream.id().generation().isAdopted());
         closed.forEach(stream -> unchecked.add(stream.name().toString()));
-        for (int from = 0; from < closed.size(); from += LOOKS_MAX) {
-            List<LiveStream> some = closed.subList(from, Math.min(closed.size(), from + LOOKS_MAX));
+        for (int from = 0; from < closed.size(); from += CHECKS_MAX) {
+            List<LiveStream> some = closed.subList(from, Math.min(closed.size(), from + CHECKS_MAX));
             done = done.eventually(() -> Future.join(
                             some.stream().map(stream -> foldIfLeft(stream)).toList())
                     .mapEmpty());
@@ -158,7 +161,7 @@ public final class LastFold {
         return keepers.isQuiet()
                 .compose(quiet -> quiet || clock.monotonicNs() > untilNs
                         ? Future.succeededFuture()
-                        : vertx.timer(LOOK_MS).compose(later -> quiet(untilNs)));
+                        : vertx.timer(POLL_MS).compose(later -> quiet(untilNs)));
     }
 
     private List<LiveStream> unfolded() {

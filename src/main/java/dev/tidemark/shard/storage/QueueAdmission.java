@@ -15,6 +15,10 @@ import org.slf4j.event.Level;
 /**
  * Begins the formats of a shard's shared queue: at once if a size is set, and under {@code auto} when the shard has many streams. In a cluster
  * they wait until all nodes know them. One event loop.
+ *
+ * <p>The queue has two stored formats. {@link StoredFormat#SHARED_QUEUE} admits streams to it.
+ * {@link StoredFormat#PIECES} lets each fold add only its new events. To <i>begin</i> a format is to store its marker,
+ * which locks older versions out.
  */
 final class QueueAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(QueueAdmission.class);

@@ -7,7 +7,11 @@ import dev.tidemark.livelog.LiveLogAdmin;
 import dev.tidemark.shard.ShardIds;
 import io.vertx.core.Future;
 
-/** Records each deletion from Redis outside Redis too, because Redis may come back with the stream. */
+/**
+ * Wraps the operations on streams' keys in Redis, and records each deleted stream in the data directory as well
+ * ({@link ShardIds#deleted}). Redis may later be restored from an older copy that still has the stream. The next start
+ * then knows that the stream was deleted, and removes its keys again. Only a single server keeps this record.
+ */
 record RecordedDeletions(LiveLogAdmin redis, ShardIds ids) implements LiveLogAdmin {
     @Override
     public Future<Void> create(StreamId stream, int stripes, String description) {

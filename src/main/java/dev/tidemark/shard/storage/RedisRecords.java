@@ -56,7 +56,7 @@ final class RedisRecords implements RecordStore {
     @Override
     public Future<Void> create(CatalogEntry stream) {
         return stream.record().followsAHead()
-                ? written(() -> checkRemoved(stream.record()).compose(free -> createMember(stream)), false)
+                ? writeUntilKnown(() -> checkRemoved(stream.record()).compose(free -> createMember(stream)), false)
                 : local.create(stream);
     }
 
@@ -92,7 +92,7 @@ final class RedisRecords implements RecordStore {
         return streams.get()
                 .whileOpen(
                         record.id(),
-                        () -> written(() -> liveLog.register(record.id(), RecordText.description(record)), false)
+                        () -> writeUntilKnown(() -> liveLog.register(record.id(), RecordText.description(record)), false)
                                 .compose(registered -> local.replace(record)));
     }
 
@@ -104,9 +104,9 @@ final class RedisRecords implements RecordStore {
     @Override
     public Future<Void> markDeleted(StreamRecord record) {
         String text = RecordText.file(record.tombstone());
-        return written(() -> liveLog.storeTombstone(record.id(), text), false)
+        return writeUntilKnown(() -> liveLog.storeTombstone(record.id(), text), false)
                 .compose(buried -> local.markDeleted(record)
-                        .recover(failure -> written(() -> liveLog.dropTombstone(record.id()), true)
+                        .recover(failure -> writeUntilKnown(() -> liveLog.dropTombstone(record.id()), true)
                                 .compose(undone -> Future.failedFuture(failure))))
                 .onSuccess(buried -> tombstones.put(record.id(), text));
     }
@@ -139,7 +139,7 @@ final class RedisRecords implements RecordStore {
      *
      * @param inDoubt true if Redis may differ from this server already
      */
-    private Future<Void> written(Supplier<Future<Void>> write, boolean inDoubt) {
+    private Future<Void> writeUntilKnown(Supplier<Future<Void>> write, boolean inDoubt) {
         return write.get().recover(failure -> {
             if (failure instanceof Problem) {
                 return Future.failedFuture(failure);
@@ -147,7 +147,7 @@ final class RedisRecords implements RecordStore {
             Kind kind = failure instanceof LiveLogException typed ? typed.kind() : Kind.UNKNOWN;
             boolean unknown = inDoubt || !kind.notExecuted();
             if (unknown && kind.retryable() && !liveLog.isClosed() && !liveLog.isFenced()) {
-                return vertx.timer(RETRY_MS).compose(passed -> written(write, true));
+                return vertx.timer(RETRY_MS).compose(passed -> writeUntilKnown(write, true));
             }
             return Future.failedFuture(Problem.unavailable(
                             unknown ? Problem.Stored.UNKNOWN : Problem.Stored.NO,

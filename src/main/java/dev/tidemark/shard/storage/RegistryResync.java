@@ -28,7 +28,7 @@ final class RegistryResync {
     private final Supplier<StreamDirectory> streams;
 
     /** The run of Redis to which everything has been written; see {@link dev.tidemark.livelog.StoredEnds#runIds}. */
-    private volatile String reported = "";
+    private volatile String syncedRun = "";
 
     RegistryResync(Storage.Dependencies dependencies, RedisRecords records, Supplier<StreamDirectory> streams) {
         vertx = dependencies.vertx();
@@ -42,9 +42,9 @@ final class RegistryResync {
     Future<Void> ifRedisHasChanged() {
         return ifRedisHasLostAll()
                 .compose(whole -> liveLog.ends().runIds())
-                .compose(history -> history.equals(reported)
+                .compose(runIds -> runIds.equals(syncedRun)
                         ? Future.succeededFuture()
-                        : run().onSuccess(done -> reported = history));
+                        : run().onSuccess(done -> syncedRun = runIds));
     }
 
     /**
@@ -57,8 +57,8 @@ final class RegistryResync {
     }
 
     /**
-     * Writes a new reservation, unless a stripe is cut off. Such a stripe recreates its lost key before its fence, and
-     * only the fence shows the loss then.
+     * Writes a new reservation, unless a stripe has lost its connection and isn't fenced yet. Such a stripe recreates
+     * its lost key before its fence, and only the fence shows the loss then.
      */
     private void reserveAnew() {
         if (streams.get().view().stream().noneMatch(KeeperStream::isCutOff)) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Removes erased events from a shard's files, and from their copies in the tier. */
 final class ShardErasureTargets implements ErasureTargets {
-    private static final long LOOK_MS = 500;
+    private static final long POLL_MS = 500;
     private static final long WAIT_MS_MIN = 60_000;
     private final Storage storage;
     private final StreamStore store;
@@ -113,6 +113,10 @@ final class ShardErasureTargets implements ErasureTargets {
                                 tier -> until("the tier has old parts of the shared queue", tier::isQueueSwept)));
     }
 
+    /**
+     * Polls until a condition holds. Fails with the message {@code otherwise} after a time limit, or when the shard
+     * stops.
+     */
     private Future<Void> until(String otherwise, Supplier<Future<Boolean>> holds) {
         Promise<Void> done = Promise.promise();
         check(otherwise, holds, Math.max(WAIT_MS_MIN, dependencies.options().eraseWithinMs() / 8), done);
@@ -126,7 +130,7 @@ final class ShardErasureTargets implements ErasureTargets {
             } else if (leftMs <= 0 || dependencies.work().isStopping()) {
                 done.fail(otherwise);
             } else {
-                dependencies.vertx().setTimer(LOOK_MS, timer -> check(otherwise, holds, leftMs - LOOK_MS, done));
+                dependencies.vertx().setTimer(POLL_MS, timer -> check(otherwise, holds, leftMs - POLL_MS, done));
             }
         });
     }

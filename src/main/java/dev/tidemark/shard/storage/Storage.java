@@ -47,13 +47,14 @@ import org.jspecify.annotations.Nullable;
  * Stores a shard's events after Redis, and the records of its streams. The shard's state chooses one of four kinds, once:
  *
  * <pre>
- *  OnDisk      fold and archives                 a single server
- *  TieredStorage    OnDisk, and uploads               a single server with a tier
- *  ClusterStorage    TieredStorage, and the ends in Redis   a cluster's owner
- *  InterimStorage   the ends alone                    an interim owner
+ *  DiskStorage      fold and archives                      a single server
+ *  TieredStorage    DiskStorage, and uploads               a single server with a tier
+ *  ClusterStorage   TieredStorage, and the ends in Redis   a cluster's owner
+ *  InterimStorage   the ends alone                         an interim owner
  * </pre>
  *
- * The default methods suit a storage that has no tier. Start and stop run on the shard's context, the rest on any thread.
+ * An <i>end</i> is a summary of a stream's archive. The default methods suit a storage that has no tier. Start and stop
+ * run on the shard's context, the rest on any thread.
  */
 public interface Storage extends FinalStop {
     /** The parts of a shard that are created before its storage. */
@@ -88,6 +89,7 @@ public interface Storage extends FinalStop {
 
     RecordStore records();
 
+    /** Stores the state of adopted streams' keys. */
     AdoptedKeyState.Store keyNotes();
 
     Folds folds();
@@ -197,6 +199,7 @@ public interface Storage extends FinalStop {
         return Future.succeededFuture();
     }
 
+    /** True if Redis has lost events that the tier lacks, so that only this disk may have them. */
     default boolean hasUrgent() {
         return false;
     }
@@ -209,6 +212,7 @@ public interface Storage extends FinalStop {
         return Future.failedFuture("an interim owner uploads nothing");
     }
 
+    /** Writes the marker of a clean stop to the tier, if the tier has every event. */
     default Future<?> leaveMark() {
         return Future.succeededFuture();
     }

@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The storage of a single server that copies its archives to a tier. The disk stays authoritative, so the tier may be
  * unreachable.
+ *
+ * <p>A {@link SafeMark} returns a position for each stream: here the one up to which the tier has the stream.
  */
 public class TieredStorage extends DiskStorage {
     /** Longest wait of a start for its first listing of the tier. */
@@ -126,6 +128,7 @@ public class TieredStorage extends DiskStorage {
                 uploaded(stream);
             }
         } else if (stream.isDeleted()) {
+            // A deleted stream waits for no upload.
             var unused = forgetIfCopied(stream);
         }
     }
@@ -151,6 +154,7 @@ public class TieredStorage extends DiskStorage {
         }
     }
 
+    /** Reports to fold and retention that more of a stream may be trimmed. */
     final void mayTrim(LiveStream stream) {
         fold.copySeam(stream);
         retention().copied(stream);

@@ -58,8 +58,8 @@ final class YoungQueue {
 
     private static final int ROUND_PART = 10;
     /**
-     * Most concurrent moves of streams to their folders. Few, because the streams of a fleet fill at the same time, and
-     * folds must continue.
+     * Most concurrent moves of streams to their folders. Few, because the many similar streams of a shard fill at the
+     * same time, and folds must continue.
      */
     private static final int MOVES_AT_ONCE = 2;
 
@@ -140,7 +140,10 @@ final class YoungQueue {
         queue.host(host);
     }
 
-    /** Wakes the streams of a measured prefix, because only streams that are awake have metrics. */
+    /**
+     * Wakes the streams of a prefix whose streams have metrics of their own, because only streams that are awake have
+     * metrics.
+     */
     private void wakeAll(String prefix) {
         for (StreamRecord stream : queue.catalog().streamsWith(prefix)) {
             if (!stream.id().name().isJournal() && !idlesWithoutKeys(stream.id())) {
@@ -160,19 +163,19 @@ final class YoungQueue {
             return () -> {};
         }
         withQueue(() -> {
-            IdleRound rests = new IdleRound(
+            IdleRound idling = new IdleRound(
                     idle(),
                     dependencies.keepers(),
                     archives,
                     dependencies.options().keeperLimits().idleMs(),
                     loop,
                     dependencies.clock());
-            round = rests;
-            idle().watch(rests::changed);
+            round = idling;
+            idle().watch(idling::changed);
             idle().watch(lives::changed);
             lives.watchAlways();
-            streams.view().forEach(rests::changed);
-            rests.start();
+            streams.view().forEach(idling::changed);
+            idling.start();
         });
         return () -> Optional.ofNullable(round).ifPresent(IdleRound::stop);
     }
@@ -217,11 +220,13 @@ final class YoungQueue {
     private void registerNew(StreamDirectory streams) {
         for (KeeperStream stream : streams.view()) {
             if (stream.createdHere() && !queue.catalog().has(stream.id())) {
+                // Asking begins the registration, if the stream has none.
                 var unused = idle().isRegistered(stream);
             }
         }
     }
 
+    /** Makes folds wait briefly for a shared fsync, and begins them earlier by the same time. */
     private void gatherFolds(RetentionVerticle retention) {
         long roundMs = Math.max(1, Math.min(ROUND_MS_MAX, dependencies.options().foldMaxLagMs() / ROUND_PART));
         Context context = dependencies.vertx().getOrCreateContext();
@@ -298,6 +303,7 @@ final class YoungQueue {
 
     // ---- upkeep that blocks
 
+    /** Sorts the young streams' names, and schedules the wake-ups of idle streams. */
     private void planAll() {
         queue.catalog().sortNames();
         idle().scheduleWakeUps();
@@ -311,10 +317,12 @@ final class YoungQueue {
         return queue.upkeep().tend(prunable::of, prunable.of(Objects.requireNonNull(queueId)), spareBytes);
     }
 
+    /** Writes a marker file that makes health warn of the queue's lost events. */
     private void noteLoss() {
         StreamRecord own = opened.young().own().get(0);
         try {
             SharedFiles.writeLossMarker(opened.archive().stream(own).path());
+            // The check finds the new marker, and reports it to health.
             var unused = opened.archive().quickCheck(own);
         } catch (IOException e) {
             LOG.error("the shared queue has lost events, and that can't be noted for health: {}", e.getMessage());

@@ -48,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * An open backup, to which a run adds records and segments. The caller fetches these from a running server. Stored
  * objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write to a backup
  * at a time. Calls block; one thread.
+ *
+ * <p>A <i>hole</i> is a range of events that the server had removed before a run could copy them. A <i>cut</i> is the
+ * position up to which the backup has all members of a spread stream.
  */
 public final class Backup {
     private final ObjectStore store;
@@ -65,7 +68,7 @@ public final class Backup {
     private final Map<StreamName, List<StreamRecord>> journals = new HashMap<>();
 
     /** The streams and journals that this run has marked as deleted. */
-    private final List<StreamRecord> buried = new ArrayList<>();
+    private final List<StreamRecord> markedDeleted = new ArrayList<>();
 
     /** The streams in whose new events this run has found a gap, including gaps in members. */
     private final Set<StreamName> withGaps;
@@ -140,6 +143,7 @@ public final class Backup {
                 records.add(RecordText.parse(StreamObjects.text(store, record)));
             }
         }
+        // Journals and streams with a lifetime vanish by themselves, so their absence says nothing about the server.
         long count = gone.size()
                 - records.stream()
                         .filter(record -> record.id().name().isJournal()
@@ -161,7 +165,7 @@ public final class Backup {
         }
         // The old events of a recreated adopted key aren't deleted: they keep their generation under another name.
         Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
-        buried.removeIf(record -> present.contains(record.id().generation()));
+        markedDeleted.removeIf(record -> present.contains(record.id().generation()));
     }
 
     /**
@@ -183,7 +187,7 @@ public final class Backup {
         if (!record.deleted()) {
             StreamObjects objects = StreamObjects.of(record.id());
             add(known(objects), objects, RecordText.file(record.tombstone()));
-            buried.add(record);
+            markedDeleted.add(record);
         }
     }
 
@@ -305,7 +309,7 @@ public final class Backup {
                 }
                 checkContinues(stream, checked, file);
                 beforeStoring.run();
-                noteHole(stream, known, checked);
+                reportHole(stream, known, checked);
                 if (gaps.through().isAfter(Position.max(known.through, known.erased))) {
                     withGaps.add(stream.name());
                 }
@@ -397,7 +401,7 @@ public final class Backup {
      * Reports a hole if a segment begins after the backup's end. Erased events are no loss. Nor is a hole in a journal,
      * which is pruned only where a snapshot covers it; the journal's earlier segments are then marked as pruned too.
      */
-    private void noteHole(StreamId stream, Known known, Segment next) throws IOException {
+    private void reportHole(StreamId stream, Known known, Segment next) throws IOException {
         Position end = known.through;
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
         if (start == null || end.equals(Position.ZERO) || !start.after().isAfter(end)) {
@@ -426,7 +430,7 @@ public final class Backup {
     /** Warnings for the operator about this run: deleted streams, and streams with gaps. They don't fail the run. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
-        DeletedNames.of(buried)
+        DeletedNames.of(markedDeleted)
                 .ifPresent(names -> warnings.add(
                         "streams that were deleted since the last backup, and that a restore leaves out without --with-deleted: "
                                 + names));

@@ -33,7 +33,12 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Checks a backup or a tier: reads all events, as readers would, and compares their number with the archive's own count. Writes nothing. Blocks. */
+/**
+ * Checks a backup or a tier: reads all events, as readers would, and compares their number with the archive's own
+ * count. Writes nothing. Blocks.
+ *
+ * <p>For a spread stream, only events up to the <i>cut</i> count: the position up to which the backup has all members.
+ */
 public final class BackupCheck {
     private static final long CACHE_BYTES = 8 << 20;
     private static final int PAGE_EVENTS = 10_000;

@@ -18,6 +18,9 @@ import java.util.Set;
 /**
  * One run of a backup: copies the new events and records of all streams from a {@link BackupSource} to a store. Blocks;
  * one thread.
+ *
+ * <p>A <i>hole</i> is a range of events that the server had removed before a run could copy them. A {@link Part} is a
+ * stream, a journal, or one member of these.
  */
 public final class BackupJob {
     /** Receives the run's progress and findings. */

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The members of a spread stream, as a backup has them.
  *
+ * <p>The <i>cut</i> is the position up to which the backup has all members.
+ *
  * @param cut the stored cut; without one, the position that the segments of all members have reached
  * @param damage messages about everything that the cut names and the backup lacks
  */

@@ -60,6 +60,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rebuilds archives from a backup or a tier. Events are written again with the fold's code, because roll files are
  * sparse and change while open, and so aren't copied. Blocks; one thread.
+ *
+ * <p>A <i>pruning marker</i> is an object whose name says up to where retention has removed a stream's segments. A
+ * <i>part</i> is one segment, with the range of ids in its name.
  */
 public final class Restore {
     /** Time before the acceptance window whose events a start needs too, because ids can be ahead of the clock. */
@@ -147,6 +150,7 @@ public final class Restore {
         return steps.get();
     }
 
+    /** Counts a step of progress, and logs the state now and then. */
     private void moved(Supplier<String> state) {
         steps.incrementAndGet();
         progress.moved(state);
@@ -182,6 +186,10 @@ public final class Restore {
                 .toList();
     }
 
+    /**
+     * True if the record {@code newer} is of a later stream with the same name, so that the stream of {@code older}
+     * must have been deleted.
+     */
     private boolean replaces(ObjectStore.Stored newer, ObjectStore.Stored older) {
         StreamId stream = known(older).id();
         // A successor doesn't delete the shared queue of another data directory, nor the old events of an adopted key.
@@ -469,6 +477,7 @@ public final class Restore {
                     // the marker.
                     begin = markBelow(listing, entry.getKey(), all.through());
                 }
+                // A full restore leaves out the leading segments that have only erased events.
                 if (neededMs.applyAsLong(record) == Long.MAX_VALUE) {
                     begin = Position.max(begin, erasedThrough(record, all));
                 }

@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
  * Restores the k members of a spread stream in a backup as one stream with k stripes. Each member is first restored
  * like any stream, which turns its damage into losses. These archives are then merged and removed. Blocks; one thread,
  * and one stream.
+ *
+ * <p>The result ends at the <i>cut</i>, the position up to which the backup has all members.
  */
 final class SpreadRestore {
     /** The temporary folder for the members' archives. No stream's folder has this name. */

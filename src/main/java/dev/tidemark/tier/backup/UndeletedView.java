@@ -44,7 +44,7 @@ public final class UndeletedView implements ObjectStore {
     // These are filled before the view is used.
     private final Set<String> hidden = new HashSet<>();
     private final Map<String, byte[]> replaced = new HashMap<>();
-    private final Set<StreamName> brought = new LinkedHashSet<>();
+    private final Set<StreamName> revived = new LinkedHashSet<>();
 
     private UndeletedView(ObjectStore backup, long nowMs, Consumer<String> notes) {
         this.backup = backup;
@@ -69,6 +69,7 @@ public final class UndeletedView implements ObjectStore {
             throw new IOException(
                     "--with-deleted needs a backup of `tidemark backup`; a tier.url keeps no deleted streams");
         }
+        // Throws if the backup has a newer format.
         var unused = FormatMark.checked(backup.list(StreamObjects.ROOT));
         UndeletedView view = new UndeletedView(backup, nowMs, notes);
         for (String one : new LinkedHashSet<>(wanted)) {
@@ -115,24 +116,26 @@ public final class UndeletedView implements ObjectStore {
         return all.get(all.size() - 1);
     }
 
+    /** Makes the view show a deleted stream with its journals, and hides the other streams of its name. */
     private void bring(BackupGeneration stream) throws IOException {
         StreamRecord record = stream.record();
         StreamName name = record.id().name();
-        if (!brought.add(name)) {
+        if (!revived.add(name)) {
             throw new IOException("--with-deleted names '" + name + "' twice; allowed is one stream for each name");
         }
         if (!stream.isDeleted()) {
             notes.accept(name + " isn't deleted in this backup, and is restored as any stream");
-            brought.remove(name);
+            revived.remove(name);
             return;
         }
         List<BackupGeneration> all = BackupGeneration.of(backup, name);
         all.stream().filter(other -> !other.equals(stream)).forEach(other -> notes.accept(leftOut(other)));
-        int place = all.indexOf(stream);
+        int index = all.indexOf(stream);
         // An adopted stream's journal may be older than the stream, because groups outlive a recreation of the key.
-        long fromMs = place == 0 || record.id().generation().isAdopted() ? 0 : record.createdMs();
-        long untilMs = place + 1 < all.size() ? all.get(place + 1).record().createdMs() : Long.MAX_VALUE;
+        long fromMs = index == 0 || record.id().generation().isAdopted() ? 0 : record.createdMs();
+        long untilMs = index + 1 < all.size() ? all.get(index + 1).record().createdMs() : Long.MAX_VALUE;
         int members = record.fixed().spread();
+        // -1 stands for the backup's top folder, and the other numbers for the folders of a spread stream's members.
         for (int member = -1; member < (members > 1 ? members : 0); member++) {
             ObjectStore part = member < 0 ? backup : new MemberStore(backup, member);
             for (BackupGeneration one : BackupGeneration.of(part, name)) {
@@ -248,7 +251,7 @@ public final class UndeletedView implements ObjectStore {
 
     private boolean collectsAny(StreamRecord collection) {
         return collection.settings().get(Setting.COLLECT) instanceof String prefix
-                && brought.stream()
+                && revived.stream()
                         .anyMatch(name -> name.value().startsWith(prefix)
                                 && !name.equals(collection.id().name()));
     }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * Calls block.
  */
 public final class UnfinishedRunFile {
-    private static final String NOTE = "unfinished-run.txt";
+    private static final String FILE = "unfinished-run.txt";
     private static final int NAMED_MAX = 100;
 
     private UnfinishedRunFile() {}
@@ -28,20 +28,20 @@ public final class UnfinishedRunFile {
     /** Replaces the list of incomplete streams; an empty list removes the file. */
     public static void lacks(ObjectStore backup, Collection<StreamId> streams) throws IOException {
         if (streams.isEmpty()) {
-            backup.delete(NOTE);
+            backup.delete(FILE);
             return;
         }
         String lines = streams.stream()
                 .map(stream ->
                         StreamObjects.of(stream).folder() + "\t" + stream.name().value() + "\n")
                 .collect(Collectors.joining());
-        backup.putText(NOTE, lines, Files.createTempFile("tidemark", ".txt"));
+        backup.putText(FILE, lines, Files.createTempFile("tidemark", ".txt"));
     }
 
     /** A warning if the last run was interrupted or incomplete. */
     public static Optional<String> warning(ObjectStore backup) throws IOException {
-        List<ObjectStore.Stored> notes = backup.list(NOTE);
-        if (notes.isEmpty()) {
+        List<ObjectStore.Stored> listed = backup.list(FILE);
+        if (listed.isEmpty()) {
             return Optional.empty();
         }
         Set<StreamObjects> recorded = backup.list(StreamObjects.ROOT).stream()
@@ -49,11 +49,11 @@ public final class UnfinishedRunFile {
                 .filter(StreamObjects::isRecord)
                 .map(StreamObjects::owning)
                 .collect(Collectors.toSet());
-        byte[] note =
-                backup.get(notes.get(0).name(), 0, Math.toIntExact(notes.get(0).bytes()));
+        byte[] content =
+                backup.get(listed.get(0).name(), 0, Math.toIntExact(listed.get(0).bytes()));
         List<String> missing = new ArrayList<>();
         List<String> older = new ArrayList<>();
-        new String(note, StandardCharsets.UTF_8)
+        new String(content, StandardCharsets.UTF_8)
                 .lines()
                 .map(line -> line.split("\t", 2))
                 .forEach(parts -> (recorded.contains(new StreamObjects(parts[0])) ? older : missing)
@@ -63,7 +63,7 @@ public final class UnfinishedRunFile {
     }
 
     private static String named(String what, List<String> names) {
-        String more = names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more in " + NOTE : "";
+        String more = names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more in " + FILE : "";
         return names.isEmpty()
                 ? ""
                 : "; " + what + ": " + String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size()))) + more;

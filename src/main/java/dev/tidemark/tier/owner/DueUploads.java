@@ -29,9 +29,12 @@ final class DueUploads {
     private final TierMetrics metrics;
     private final long maxLagNs;
     private final int uploadsPerMinute;
-    private final NavigableSet<Waiting> line;
+    private final NavigableSet<Waiting> lagging;
     private long numbers;
+
+    /** The uploads that the rate limit allows now. Refills with time, up to one minute's worth. */
     private double uploadsLeft;
+
     private long countedNs;
     private long pausesUntilNs;
 
@@ -44,7 +47,7 @@ final class DueUploads {
         long startNs = clock.monotonicNs();
         countedNs = startNs;
         pausesUntilNs = startNs;
-        line = new TreeSet<>(
+        lagging = new TreeSet<>(
                 Comparator.comparingLong((Waiting one) -> one.sinceNs - startNs).thenComparingLong(Waiting::number));
     }
 
@@ -52,13 +55,13 @@ final class DueUploads {
     void note(StreamUpload stream) {
         Waiting before = stream.waiting;
         if (before != null && before.sinceNs != stream.behindSinceNs) {
-            line.remove(before);
+            lagging.remove(before);
             stream.waiting = null;
         }
         if (stream.waiting == null && stream.behindSinceNs != 0) {
-            Waiting place = new Waiting(stream.behindSinceNs, numbers++, stream);
-            stream.waiting = place;
-            line.add(place);
+            Waiting entry = new Waiting(stream.behindSinceNs, numbers++, stream);
+            stream.waiting = entry;
+            lagging.add(entry);
         }
     }
 
@@ -77,12 +80,13 @@ final class DueUploads {
         countedNs = now;
         Set<StreamUpload> due = new LinkedHashSet<>();
         if (everything) {
-            line.forEach(one -> due.add(one.stream));
+            lagging.forEach(one -> due.add(one.stream));
         } else {
             visited.stream()
                     .filter(stream -> stream.behindSinceNs != 0 && stream.isUrgent())
                     .forEach(due::add);
         }
+        // Unless everything is due or uploads pause, addOld() adds the streams that have waited too long.
         metrics.limited(!everything && now - pausesUntilNs >= 0 && !addOld(due, now));
         List<StreamUpload> sorted = new ArrayList<>(due);
         sorted.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
@@ -93,7 +97,7 @@ final class DueUploads {
     /** Adds the streams that have waited for too long. False if the limit has left some out. */
     private boolean addOld(Set<StreamUpload> due, long now) {
         List<StreamUpload> failing = new ArrayList<>();
-        for (Waiting next : line) {
+        for (Waiting next : lagging) {
             if (now - next.sinceNs < maxLagNs) {
                 break;
             }
@@ -121,6 +125,6 @@ final class DueUploads {
 
     void reportLag() {
         long now = clock.monotonicNs();
-        metrics.behind(line.size(), line.isEmpty() ? now : now - Math.max(0, now - line.first().sinceNs));
+        metrics.behind(lagging.size(), lagging.isEmpty() ? now : now - Math.max(0, now - lagging.first().sinceNs));
     }
 }

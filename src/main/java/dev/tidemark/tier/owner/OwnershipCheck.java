@@ -31,7 +31,7 @@ final class OwnershipCheck {
 
     private final JobLock checking = new JobLock();
 
-    // Guarded by `looking`.
+    // Guarded by `checking`.
     /** True if the last check found this server's claim, and may be relied on. */
     private boolean good;
 

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Converts a stored segment to format 1. Each call returns the next bytes, and an empty array at the end. Blocks; one
- * thread at a time.
+ * Converts a stored segment to stored format 1, in which each event is an excerpt of its own, for a client that doesn't
+ * know compressed blocks of events. Each call returns the next bytes, and an empty array at the end. Blocks; one thread
+ * at a time.
  */
 final class PlainSegment implements Supplier<byte[]> {
     private static final int BLOCK_BYTES = 256 << 10;

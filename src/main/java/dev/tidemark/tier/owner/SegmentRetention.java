@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * are removed together, oldest first, and those of the newest file stay. No event is removed while the local disk has
  * it. The local files alone can't decide, because a server that has started from the tier has only the newest events.
  * One for each stream; one thread at a time.
+ *
+ * <p>A segment's <i>foot</i> is the table at its end, with the archive's totals. A stream's <i>cut</i> is a position up
+ * to which others have decided that segments go, as the head of a spread stream or a compaction does.
  */
 final class SegmentRetention {
     /** The result of {@link #expired} if {@link #readFoot} must come first. */
@@ -34,6 +37,7 @@ final class SegmentRetention {
     /** The roll file in which each segment's last block begins. Only for an adopted stream, whose ids aren't times. */
     private final Map<SegmentChain.Part, Integer> feet = new HashMap<>();
 
+    /** A segment whose foot {@link #expired} needs, and that isn't read yet; null if there is none. */
     private SegmentChain.@Nullable Part unread;
 
     SegmentRetention(ObjectStore store, Clock clock) {
@@ -57,6 +61,8 @@ final class SegmentRetention {
         }
         Position bound = isHidden ? stream.cut() : Position.min(localBegin, stream.prunable());
         long neededFromMs = segments.through().ms() - Restore.neededMs(stream.settings());
+        // The oldest segments that may go at all: never the last one, nor one above the bound, nor one that a start
+        // needs.
         int free = (int) segments.parts().stream()
                 .limit(Math.max(0, segments.parts().size() - 1))
                 .map(part -> part.range().through())
@@ -67,6 +73,7 @@ final class SegmentRetention {
         }
         unread = null;
         int gone = isHidden ? free : overLimits(stream, segments, free);
+        // Segments with only erased events go too.
         while (gone < free && !segments.parts().get(gone).range().through().isAfter(stream.erased())) {
             gone++;
         }

@@ -16,6 +16,9 @@ import org.slf4j.LoggerFactory;
  * The progress of one stream's copy in the tier, and the steps that advance it. {@link TierUpload} owns this object,
  * and lends it to another thread for a step that blocks. Those steps throw unchecked exceptions if the stream was just
  * deleted, or if its files can't be read.
+ *
+ * <p>A <i>turn</i> is a run of a few segments of this stream, before other streams are uploaded. The <i>safe mark</i>
+ * is the position up to which the stream is uploaded and confirmed.
  */
 final class StreamUpload {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpload.class);
@@ -24,7 +27,10 @@ final class StreamUpload {
     private static final long BYTES_DUE = 32 << 20;
 
     private final TierObjects objects;
+
+    /** True if old local files leave the disk once the tier has them. */
     private final boolean filesLeave;
+
     private final SegmentRetention retention;
     private final ObjLongConsumer<StreamId> pruned;
 
@@ -102,6 +108,7 @@ final class StreamUpload {
             if (!archive.readableThrough().isAfter(objects.through(id()))) {
                 behindSinceNs = 0;
             } else if (behindSinceNs == 0) {
+                // The lowest bit keeps the time from being 0, which means "no lag".
                 behindSinceNs = nowNs | 1;
             }
             return objects.moveSafeMark(id(), archive);

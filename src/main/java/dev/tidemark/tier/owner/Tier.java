@@ -20,6 +20,8 @@ import java.util.function.Supplier;
 /**
  * The archive's copy in an object store. {@link #upload} keeps it up to date. Readers get events from it that the local disk doesn't have any
  * more.
+ *
+ * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed.
  */
 public final class Tier {
     /** Most bytes of packed blocks that are cached for readers. */

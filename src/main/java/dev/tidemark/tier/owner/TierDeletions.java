@@ -25,7 +25,7 @@ final class TierDeletions {
     /** Time for which a replaced segment stays, because a read may still use it. */
     private static final long REPLACED_NS = 600_000_000_000L;
 
-    /** Time after which deletions stop until the next turn, because uploads wait meanwhile. */
+    /** Time after which deletions stop until the next call of {@link #turn}, because uploads wait meanwhile. */
     private static final long TURN_NS = 500_000_000;
 
     private static final long RETRY_NS = 30_000_000_000L;

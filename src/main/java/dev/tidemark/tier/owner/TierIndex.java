@@ -9,7 +9,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The segments of every stream in the tier, as readers see them. {@link TierUpload} writes; any thread reads, without I/O. */
+/**
+ * The segments of every stream in the tier, as readers see them. {@link TierUpload} writes; any thread reads, without
+ * I/O.
+ *
+ * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed.
+ */
 final class TierIndex {
     /**
      * The copy of one stream.

@@ -81,7 +81,9 @@ public final class TierMetrics {
         sending.addAndGet(uploadBytes);
     }
 
+    /** Restarts the time in which the tier must respond, or ends it if no request is pending. */
     void asks(boolean something) {
+        // The lowest bit keeps the time from being 0.
         askedNs = something ? clock.monotonicNs() | 1 : 0;
     }
 

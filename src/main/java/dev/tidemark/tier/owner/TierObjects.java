@@ -50,6 +50,10 @@ import org.slf4j.LoggerFactory;
  * TierOwner}, so an old server that comes back overwrites nothing. A new segment counts only after a check of the
  * ownership ({@link OwnershipCheck}). No object is removed before its replacement is stored. Calls block. A stream's methods
  * run on one thread at a time, and all others on the uploading thread.
+ *
+ * <p>The <i>index</i> ({@link TierIndex}) is this server's list of each stream's segments, in memory. The <i>safe
+ * mark</i> is the position up to which a stream is uploaded and confirmed. A {@link Part} is one segment, and its
+ * <i>foot</i> is the table at its end.
  */
 class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
@@ -201,6 +205,7 @@ class TierObjects {
         return index.isLoaded();
     }
 
+    /** Ends the ownership with the marker of a clean stop. */
     void leave(StopMark mark) throws IOException {
         owner.markCleanStop(mark);
     }
@@ -302,8 +307,8 @@ class TierObjects {
         }
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
-                        // With long files, a move brings the rest of a span together with the next one. The copy ends
-                        // between them.
+                        // A young stream's move to its folder may bring events of two long files at once. storeFrom()
+                        // ends the segment between them.
                         || archive.fileBounds().allowsLongFiles()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
                 && isWrittenAgain(objects, segments.last(), archive, awaited)) {
@@ -317,6 +322,7 @@ class TierObjects {
             if (longer != null) {
                 return longer;
             }
+            // The rewrite has added nothing. Mark the segment as full, so that it isn't tried again.
             feet.put(objects, new Foot(segments.last(), 0, 0, true));
         }
         return storeFrom(objects, settings, archive, begin, segments, segments.through());
@@ -349,6 +355,7 @@ class TierObjects {
                 .anyMatch(gap -> gap.reason() == Gap.Reason.EXPIRED && gap.to().isAfter(copied));
     }
 
+    /** The position up to which events are gone from the local disk; {@link Position#ZERO} if none are. */
     private static Position localBegin(ArchiveReader archive) {
         List<Gap> removed = archive.removed();
         return removed.isEmpty()
@@ -410,7 +417,8 @@ class TierObjects {
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             copy.blank(erasure);
             if (settings.archiveMaxAgeMs() != Units.NONE) {
-                // A move or an import brings many days at once.
+                // A young stream's move to its folder, or an import, brings many days at once. End the segment early,
+                // so that old events needn't wait for new ones to expire.
                 FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
                 copy.endAt(first -> files.idsTellTime()
                         ? files.endOfFile(spanEnd(first, settings, archive.fileBounds()))

@@ -23,7 +23,7 @@ final class TierRecords {
 
     private final Map<StreamObjects, Newest> newest = new ConcurrentHashMap<>();
     /** Deleted streams whose objects wait for their deletion. */
-    private final Set<StreamId> buried = ConcurrentHashMap.newKeySet();
+    private final Set<StreamId> beingRemoved = ConcurrentHashMap.newKeySet();
 
     /**
      * A stream's newest record.
@@ -97,7 +97,7 @@ final class TierRecords {
      * @param lasting gets a tombstone that stays longer; null on a single server
      */
     void storeTombstone(StreamId stream, @Nullable Tombstones lasting) throws IOException {
-        if (buried.contains(stream)) {
+        if (beingRemoved.contains(stream)) {
             return;
         }
         StreamObjects objects = StreamObjects.of(stream);
@@ -110,20 +110,20 @@ final class TierRecords {
                     .map(ObjectStore.Stored::name)
                     .filter(name -> !name.equals(last))
                     .toList();
-            buried.add(stream);
+            beingRemoved.add(stream);
             deletions.inOrder(others, last, () -> {
                 newest.remove(objects);
-                buried.remove(stream);
+                beingRemoved.remove(stream);
             });
         }
     }
 
     /** True if objects of a stream still wait for their deletion. */
     boolean isBeingRemoved(StreamId stream) {
-        return buried.contains(stream);
+        return beingRemoved.contains(stream);
     }
 
     boolean areBeingRemoved() {
-        return !buried.isEmpty();
+        return !beingRemoved.isEmpty();
     }
 }

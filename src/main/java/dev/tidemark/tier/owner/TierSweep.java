@@ -33,7 +33,7 @@ public final class TierSweep {
         this.index = index;
     }
 
-    /** The segments that count, and may have erased payloads. Any thread; doesn't block. */
+    /** The stream's current segments that may have erased payloads. Any thread; doesn't block. */
     public List<SegmentChain.Part> unswept(StreamId stream, Erasure erasure) {
         return index.of(stream).segments().parts().stream()
                 .filter(part -> !part.range().blanked(erasure).equals(part.range()))
@@ -92,6 +92,7 @@ public final class TierSweep {
             if (range.blanked(erasure).equals(range)) {
                 continue;
             }
+            // Keep a segment that is in use, or that has events which the current segments lack.
             if (chain.parts().contains(part)
                     || range.through()
                             .isAfter(Position.max(

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Copies folded events from the archives to the tier. Each periodic round, a {@link #runRound}, checks the streams that may
- * have changed, and uploads the {@link DueUploads}. A stream's <i>turn</i> is a run of a few segments.
+ * Copies folded events from the archives to the tier. Each periodic round ({@link #runRound}) checks the streams that
+ * may have changed, and uploads the {@link DueUploads}. A stream's <i>turn</i> is a run of a few segments.
  *
  * <p>Streams are uploaded in parallel, one segment each, and one check of the ownership then confirms all these
  * segments. A stream that fails holds up no other, and is retried later. The remains of a failed upload do no harm,
@@ -43,6 +43,9 @@ import org.slf4j.event.Level;
  *
  * <p>Calls block. One thread owns everything here but the metrics. It lends the {@link StreamUpload} of a stream to one
  * other thread at a time.
+ *
+ * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed. To <i>bury</i> a deleted
+ * stream is to store its tombstone in the tier.
  */
 public final class TierUpload {
     private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
@@ -56,7 +59,7 @@ public final class TierUpload {
     private static final int CONFIRMED_MAX = 512;
 
     /** Most records that are compared in one round. */
-    private static final int BEAT_RECORDS = 128;
+    private static final int ROUND_RECORDS = 128;
 
     /** Number of failed streams after which a round gives up, because the store seems to be unreachable. */
     private static final int FAILURES_MAX = 16;
@@ -66,7 +69,10 @@ public final class TierUpload {
 
     private final TierObjects objects;
     private final Sources sources;
+
+    /** Gets each stream whose safe mark has moved. */
     private final Consumer<StreamId> moved;
+
     private final Clock clock;
     private final DueUploads due;
     private final boolean filesLeave;
@@ -342,7 +348,7 @@ public final class TierUpload {
             // The visit comes first, so that the changes don't pile up while the tier can't be listed.
             Visit visit = next.get();
             boolean first = streams.isEmpty() && !visit.present.isEmpty();
-            noteGone(visit);
+            collectDeleted(visit);
             visit.idle.forEach(this::forgetIdle);
             visit.present.forEach(this::add);
             load();
@@ -362,6 +368,7 @@ public final class TierUpload {
             bury(deleted);
             gone.clear();
             deleted.forEach(buried::remove);
+            // Keep only the streams that have failed, have work left, or must be uploaded in the next round.
             toRecheck.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
             // The first round skips this work, because clients wait for it.
@@ -445,6 +452,7 @@ public final class TierUpload {
                 unsettled.add(stream);
             }
         }
+        // These streams are about to write to the tier, so check the ownership first.
         if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
             objects.check.now();
         }
@@ -471,7 +479,7 @@ public final class TierUpload {
     }
 
     private void compareRecords() throws IOException {
-        storeRecords(uncompared.stream().limit(BEAT_RECORDS).toList());
+        storeRecords(uncompared.stream().limit(ROUND_RECORDS).toList());
     }
 
     private void storeRecords(List<StreamUpload> some) throws IOException {
@@ -526,7 +534,7 @@ public final class TierUpload {
      * Collects the streams that were deleted since this server has started. The copies of other absent streams stay,
      * because their files may just be missing.
      */
-    private void noteGone(Visit visit) {
+    private void collectDeleted(Visit visit) {
         Set<StreamId> deleted = new LinkedHashSet<>(visit.isAll ? streams.keySet() : visit.deleted);
         if (visit.isAll) {
             visit.present.forEach(source -> deleted.remove(source.id()));

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * One stream's archive together with its copy in the tier. Events come from the local files, and older ones from the
  * tier, if that has them. So readers don't notice that a file leaves the disk, even while they read it. While the
  * tier's content is unknown, reads of older events fail, so that they aren't wrongly reported as removed.
+ *
+ * <p>The <i>index</i> is this server's list of each stream's segments, in memory. The <i>copy</i> is the sequence of
+ * these segments.
  */
 final class TieredArchive implements ArchiveReader {
     private final ArchiveReader local;
@@ -350,6 +353,7 @@ final class TieredArchive implements ArchiveReader {
         return older.isUnknown() || (older.start() != null && !from.isAfter(localBegin));
     }
 
+    /** A number that changes when a sweep replaces a segment, because the new one's name has a later stamp. */
     private static long stamps(SegmentChain segments) {
         return segments.parts().stream().mapToLong(part -> part.range().stamp()).sum();
     }

@@ -19,12 +19,17 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * A start looks up single streams, so many tombstones don't slow it down. Calls block; one thread, but for {@link #add}.
+ *
+ * <p>A <i>sweep</i> is here the removal of old tombstones, and has nothing to do with erasures.
  */
 public final class Tombstones {
     public static final String ROOT = "deleted/";
     private static final String NAME = "tombstone";
     private static final Pattern TIMED = Pattern.compile(".*/" + NAME + "-(\\d{1,18})");
-    /** Longest time before an owner's first sweep. A shard may move more often than sweeps are due. */
+    /**
+     * Longest time before an owner's first sweep. A shard may move more often than sweeps are due, and would never have
+     * one.
+     */
     private static final long FIRST_SWEEP_MS = 600_000;
 
     private final ObjectStore store;

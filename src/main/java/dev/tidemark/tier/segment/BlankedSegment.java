@@ -9,6 +9,9 @@ import java.util.List;
 
 /**
  * Produces a copy of a stored segment with blanks for erased events, one block at a time. Blocks; one thread at a time.
+ *
+ * <p>A <i>block</i> is here a part of a segment with a run of excerpts. The segment begins with a header (head), and
+ * ends with the table of its blocks (foot).
  */
 public final class BlankedSegment {
     private final SegmentCache cache;

@@ -12,7 +12,13 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 
-/** A segment in a store. Everything that is read is checked. Calls block; one thread at a time. */
+/**
+ * A segment in a store. Everything that is read is checked. Calls block; one thread at a time.
+ *
+ * <p>A segment consists of a header (its <i>head</i>), <i>blocks</i> with runs of an archive's excerpts, and a
+ * <i>foot</i>, the table of the blocks. {@link SegmentCodec} draws it. These blocks aren't the compressed blocks of
+ * events, but may contain those.
+ */
 public final class Segment {
     /** Bytes at the end that are read first: nearly always the whole foot. */
     private static final int FOOT_GUESS = 64 << 10;

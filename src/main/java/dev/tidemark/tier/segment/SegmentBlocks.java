@@ -7,7 +7,13 @@ import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The blocks of all segments of a stream. A segment whose foot is damaged counts as one damaged block. Blocks; one thread. */
+/**
+ * The blocks of all segments of a stream. A segment whose foot is damaged counts as one damaged block. Calls block; one
+ * thread.
+ *
+ * <p>A <i>block</i> is here a part of a segment with a run of excerpts, and the <i>foot</i> is the table of a segment's
+ * blocks.
+ */
 public final class SegmentBlocks implements CopiedBlocks {
     private final SegmentChain segments;
     private final SegmentCache cache;
@@ -29,6 +35,7 @@ public final class SegmentBlocks implements CopiedBlocks {
         }
     }
 
+    /** The error for a read that fails because the tier is unreachable. */
     public static ArchiveException away(IOException e) {
         return new ArchiveException(
                 ArchiveException.Kind.IO, "older events are in the tier, which can't be read: " + e.getMessage(), e);

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the feet and blocks of recently read segments. Neighbouring blocks are fetched with one request, so a
  * sequential reader finds them here. Any thread; calls block, and several may fetch the same part.
+ *
+ * <p>A <i>block</i> is here a part of a segment with a run of excerpts, and the <i>foot</i> is the table of a segment's
+ * blocks.
  */
 public final class SegmentCache {
     /** Number of blocks that one request fetches: about 2 MiB of events, a quarter of that packed. */

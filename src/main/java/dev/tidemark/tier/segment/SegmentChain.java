@@ -23,6 +23,8 @@ import java.util.TreeMap;
  * epoch wins from its first segment on, and within an epoch the longest segment. If a part doesn't begin where the one
  * before ends, events are missing. Immutable.
  *
+ * <p>A <i>part</i> is one segment. Its <i>epoch</i> is the number of the tier's owner that has stored it.
+ *
  * @param skipped end of the parts that were left out at the beginning; {@link Position#ZERO} if none were
  */
 public record SegmentChain(List<Part> parts, Position skipped) {
@@ -43,6 +45,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
      *     have different events, which must not be mixed.
      */
     public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
+        // Of several copies of a segment, use the one with blanks for the newest erasure.
         Map<Range, Part> newest = new LinkedHashMap<>();
         stored.forEach(part -> newest.merge(
                 new Range(part.range.after(), part.range.through(), part.range.epoch()),
@@ -55,6 +58,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         SegmentChain chain = longest(all, sameLiveLog);
         NavigableMap<Position, Long> begins = new TreeMap<>();
         all.forEach(part -> begins.merge(part.range.after(), part.range.epoch(), Math::max));
+        // Drop a segment that arrived late, if the other segments cover its range without it.
         for (Part part : chain.parts) {
             if (wasUnseen(part.range, begins)) {
                 List<Part> others =
@@ -80,6 +84,10 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                         .anyMatch(epoch -> epoch > range.epoch());
     }
 
+    /**
+     * Builds the chain from the start. At each position it takes the segment of the highest epoch, and among those the
+     * longest.
+     */
     private static SegmentChain longest(Collection<Part> all, boolean sameLiveLog) {
         Deque<Part> left = new ArrayDeque<>(all.stream()
                 .sorted(Comparator.comparing(part -> part.range.after()))

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * on the worker for uploads; any thread may read the warning.
  */
 final class StrayCopies {
-    private static final long LOOK_NS = 60_000_000_000L;
+    private static final long CHECK_EVERY_NS = 60_000_000_000L;
 
     private final ObjectStore store;
     private final Path archive;
@@ -53,7 +53,7 @@ final class StrayCopies {
         if (first == null || clock.monotonicNs() - checkAtNs < 0) {
             return;
         }
-        checkAtNs = clock.monotonicNs() + LOOK_NS;
+        checkAtNs = clock.monotonicNs() + CHECK_EVERY_NS;
         StreamRecord record = recordIn(first);
         if (record == null || record.deleted() || Files.exists(Archive.folderOf(archive, record.id()))) {
             suspects.remove();

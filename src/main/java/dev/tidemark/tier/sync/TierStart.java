@@ -150,6 +150,7 @@ public final class TierStart {
     public static DataDirectory unlessOutdated(ObjectStore store, DataDirectory data) {
         TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
         try {
+            // Lists the claims, which whyOutdated() needs.
             var unused = owner.newest();
             String why = owner.whyOutdated();
             if (!why.isEmpty()) {
@@ -175,6 +176,7 @@ public final class TierStart {
             boolean isOlder = !queue.inTier().continuesCopy();
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.newest();
+            // newest() has listed the claims, from which the marker is read.
             StopMark mark = owner.newestMark(any -> true);
             // No listing is needed if the tier has the marker of this directory's last stop.
             if (!isOlder

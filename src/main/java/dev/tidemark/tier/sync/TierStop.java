@@ -77,6 +77,7 @@ public final class TierStop {
                                 .compose(passed -> copyUntil(folds, timeout).mapEmpty()));
     }
 
+    /** Logs the streams of which the tier lacks events, and returns their number. */
     private int nameTheRest(String why) {
         List<String> left = TierSync.sources(marks.shard).stream()
                 .filter(source -> !tier.upload.has(

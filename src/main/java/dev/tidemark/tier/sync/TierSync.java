@@ -51,7 +51,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a shard's tier up to date: one worker for uploads, and some for reads. Any thread. */
+/**
+ * Keeps a shard's tier up to date: one worker for uploads, and some for reads. Any thread.
+ *
+ * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed. A <i>required</i> tier must
+ * have events before they are trimmed. A <i>beat</i> is one periodic round of uploads and deletions. To <i>purge</i> a
+ * deleted stream is to remove its rest from the tier and from Redis. Calls on a worker return {@code this} only because
+ * they must return something.
+ */
 public final class TierSync {
     private static final Logger LOG = LoggerFactory.getLogger(TierSync.class);
     private static final int READ_WORKERS = 8;
@@ -67,10 +74,10 @@ public final class TierSync {
     private static final long UNREACHABLE_NS = TimeUnit.HOURS.toNanos(1);
 
     /** Most deleted streams that are removed before uploads run again. */
-    private static final int BEAT_PURGES_MAX = 256;
+    private static final int ROUND_PURGES_MAX = 256;
 
     /** Pause between two tests of a store that lacks a needed request. */
-    private static final long TRIAL_NS = 60_000_000_000L;
+    private static final long PROBE_PAUSE_NS = 60_000_000_000L;
 
     /**
      * The settings of a tier.
@@ -161,7 +168,7 @@ public final class TierSync {
     private volatile boolean untried;
 
     /** Time of the next test of the store. On the worker for uploads. */
-    private long trialAtNs;
+    private long probeAtNs;
     /** The findings of the last test of the store. */
     private volatile String lacking = "";
 
@@ -217,7 +224,7 @@ public final class TierSync {
                 clock);
         safe = shard.withYoung(tier::safe);
         reachedNs = clock.monotonicNs();
-        trialAtNs = reachedNs;
+        probeAtNs = reachedNs;
         // The name is unique because pools of one name are shared, and the shards of a node must not wait for each
         // other.
         uploads = Workers.of(TierStart.pool(vertx, "tidemark-tier-" + data.id().substring(0, 8), 1));
@@ -405,7 +412,7 @@ public final class TierSync {
         return tier.upload.hasClaimed();
     }
 
-    /** True if a segment that counts may have an erased payload. */
+    /** True if one of the stream's current segments may have an erased payload. */
     public boolean isUnswept(StreamId stream, Erasure erasure) {
         return !tier.sweep.unswept(stream, erasure).isEmpty();
     }
@@ -524,7 +531,7 @@ public final class TierSync {
      * finish the job.
      */
     private Future<Void> purge() {
-        List<StreamId> some = deleted.keySet().stream().limit(BEAT_PURGES_MAX).toList();
+        List<StreamId> some = deleted.keySet().stream().limit(ROUND_PURGES_MAX).toList();
         if (some.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -582,7 +589,7 @@ public final class TierSync {
     }
 
     private void tryStore() {
-        if (!untried || clock.monotonicNs() - trialAtNs < 0) {
+        if (!untried || clock.monotonicNs() - probeAtNs < 0) {
             return;
         }
         try {
@@ -596,7 +603,7 @@ public final class TierSync {
         } catch (IOException unreachable) {
             LOG.debug("the store is tried later: {}", unreachable.getMessage());
         }
-        trialAtNs = clock.monotonicNs() + TRIAL_NS;
+        probeAtNs = clock.monotonicNs() + PROBE_PAUSE_NS;
     }
 
     /** The streams with events that Redis has lost, and that the tier lacks. Only this disk may have them. */
@@ -606,6 +613,7 @@ public final class TierSync {
                         isUrgent(stream, safe) && stream.redisLacksThrough().isAfter(safe.of(stream.id())));
     }
 
+    /** True if a stream has events that must be folded early, and the tier lacks some of them. */
     private static boolean isUrgent(LiveStream stream, SafeMark safe) {
         Position through = stream.foldSoonThrough();
         return !through.equals(Position.ZERO)
