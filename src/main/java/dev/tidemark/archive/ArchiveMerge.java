@@ -64,8 +64,9 @@ public final class ArchiveMerge {
     /** Writes and publishes the archive. */
     public void run() {
         leaveOutBeginning();
-        PriorityQueue<MemberReader> next = new PriorityQueue<>(Comparator.comparing((MemberReader reader) -> reader.items.element().place)
-                .thenComparing(reader -> reader.items.element().missing != null));
+        PriorityQueue<MemberReader> next =
+                new PriorityQueue<>(Comparator.comparing((MemberReader reader) -> reader.items.element().place)
+                        .thenComparing(reader -> reader.items.element().missing != null));
         readers.stream().filter(MemberReader::hasNext).forEach(next::add);
         for (MemberReader reader = next.poll(); reader != null; reader = next.poll()) {
             write(reader.stripe, reader.items.remove());

@@ -36,7 +36,8 @@ public final class FormatMarks implements FormatGate {
     public Future<Void> begin(int format) {
         return format <= marked
                 ? Future.succeededFuture()
-                : oneAtATime.run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format))))
+                : oneAtATime
+                        .run(places, () -> TierStart.onWorker(vertx, Executors.callable(() -> mark(format))))
                         .mapEmpty();
     }
 

@@ -423,8 +423,7 @@ public final class Shard {
         streams.watch(changed);
         streams.watchStorage(changed);
         streams.watchYoung(sweeper::track);
-        sweeper.periodicJobs()
-                .forEach(job -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", job));
+        sweeper.periodicJobs().forEach(job -> work.every(BackgroundWork.OFTEN_MS, "erased events can't be swept", job));
         work.every(BackgroundWork.OFTEN_MS, "old events can't be erased", ageEraser::tick);
     }
 

@@ -113,7 +113,17 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
             Segment segment = Segment.open(store, newest);
             long lost = ArchiveCopy.lost(segment.end());
             // A StopMark compares only the watermark and the number of lost events, so all losses go into stripe 0.
-            return new ArchiveCount(segment.through(), Map.of(0, new StripeCount(/* lastOrdinal= */ lost, /* uncounted= */ 0, /* events= */ 0, lost, /* voided= */ 0)), 0);
+            return new ArchiveCount(
+                    segment.through(),
+                    Map.of(
+                            0,
+                            new StripeCount(
+                                    /* lastOrdinal= */ lost,
+                                    /* uncounted= */ 0,
+                                    /* events= */ 0,
+                                    lost,
+                                    /* voided= */ 0)),
+                    0);
         } catch (SegmentCodec.Damaged e) {
             // An end that matches no marker of a clean stop.
             return new ArchiveCount(Position.MAX, Map.of(), 0);

@@ -173,7 +173,10 @@ public final class RollFileReader extends ExcerptReader {
         return current;
     }
 
-    /** Makes a tailer. For that the library looks at the oldest file, so a failure says nothing about the file that is wanted. */
+    /**
+     * Makes a tailer. For that the library opens the oldest file, so a failure says nothing about the file that is
+     * wanted.
+     */
     private ExcerptTailer createTailer(boolean mayRepair) {
         try {
             return queue.createTailer();

@@ -47,13 +47,18 @@ record Change(
     }
 
     static Change ofPiece(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
-        return of(row, ofExistingStream(row, next), excerpts, (entry, before) -> before.withPiece(entry, excerpts.length));
+        return of(
+                row,
+                ofExistingStream(row, next),
+                excerpts,
+                (entry, before) -> before.withPiece(entry, excerpts.length));
     }
 
     /** Writes a new body that replaces all of the stream's parts. */
     static Change ofBody(Row row, byte[] excerpts, UnaryOperator<Summary> next) {
         byte[] body = blanked(row, excerpts);
-        return of(row, ofExistingStream(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
+        return of(
+                row, ofExistingStream(row, next), body, (entry, before) -> before.withBody(entry, body.length, before));
     }
 
     /**
@@ -83,7 +88,8 @@ record Change(
     }
 
     /** Turns a change of the summary into a change of the header, which fails if the stream is deleted. */
-    private static Function<@Nullable EntryHeader, @Nullable EntryHeader> ofExistingStream(Row row, UnaryOperator<Summary> next) {
+    private static Function<@Nullable EntryHeader, @Nullable EntryHeader> ofExistingStream(
+            Row row, UnaryOperator<Summary> next) {
         return header -> {
             if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
                 throw Problem.noStream(new StreamName(row.name));

@@ -94,7 +94,7 @@ public final class EndWriter {
     private final KeyedSerializer<StreamId> writesByStream;
     private final TrustMarker voucher;
 
-    /** Numbers the ends, so that a later one can be told from an earlier one. */
+    /** Numbers the ends, in the order in which they are written. */
     private final AtomicLong numbers = new AtomicLong();
 
     /** Has only the streams that are awake. */

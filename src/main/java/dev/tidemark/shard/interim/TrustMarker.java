@@ -46,7 +46,8 @@ public final class TrustMarker {
     /**
      * A valid voucher of the previous owner.
      *
-     * @param note empty if that owner has left none
+     * @param history the ids of the run of Redis in which the voucher was written
+     * @param note that owner's URL and term, as text; empty if it has left none
      */
     public record Left(String text, String history, String note) {}
 

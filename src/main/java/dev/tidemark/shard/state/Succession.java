@@ -119,13 +119,14 @@ public final class Succession {
             // directory, which the failed start is about to release.
             return read.recover(failure -> first.transform(ended -> Future.failedFuture(failure)))
                     .compose(known -> awaitPermission(ports, first))
-                    .compose(permitted -> ports.inheritVoucher().compose(inherited -> begin(ports, permitted.claim, doubted)));
+                    .compose(permitted ->
+                            ports.inheritVoucher().compose(inherited -> begin(ports, permitted.claim, doubted)));
         });
     }
 
     /**
-     * The permission to serve, which {@link #awaitPermission} waits for. A record, because a future can't well return a
-     * future.
+     * The permission to serve, which {@link #awaitPermission} waits for. It wraps the claim, so that the permission can
+     * complete before the claim does.
      *
      * @param claim the last attempt to claim the tier, which may be unfinished or have failed; its result is the epoch
      *     of the tier's previous claim
@@ -154,7 +155,8 @@ public final class Succession {
         return ports.isInterim(claim)
                 .compose(isInterim -> isInterim
                         ? ports.inheritReservation(/* ofMark= */ false)
-                                .map(new Evidence.Claims(ports.epochInRedis(), /* epochInTier= */ 0, doubted, /* tierIsWhole= */ false))
+                                .map(new Evidence.Claims(
+                                        ports.epochInRedis(), /* epochInTier= */ 0, doubted, /* tierIsWhole= */ false))
                         : claim.compose(epochInTier -> ports.restore()
                                 .compose(whole -> ports.inheritReservation(whole)
                                         .map(new Evidence.Claims(ports.epochInRedis(), epochInTier, doubted, whole)))))

@@ -472,17 +472,17 @@ public final class TakeOver {
             if (check.needsTier()) {
                 return Future.failedFuture("this primary may have been replaced");
             }
-            TermNote termNoteText = vouched.result()
+            TermNote note = vouched.result()
                     .flatMap(left -> TermNote.parse(left.note()))
                     .orElse(null);
-            if (termNoteText == null) {
+            if (note == null) {
                 return Future.failedFuture("Redis names no term");
             }
             Future<Boolean> hasEnded =
-                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(termNoteText.url());
+                    liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(note.url());
             return hasEnded.compose(ended -> {
                 if (ended && term == null) {
-                    term = termNoteText.term().continuedBy(epoch, data.id());
+                    term = note.term().continuedBy(epoch, data.id());
                 }
                 return ended ? Future.succeededFuture() : Future.failedFuture("the last owner may only be paused");
             });

@@ -42,7 +42,7 @@ public final class ClusterStorage extends TieredStorage {
 
     /**
      * @param epoch number of this owner
-     * @param note for the next owner, who finds it in the voucher
+     * @param note this owner's URL and term, as text, which the next owner finds in the voucher
      */
     public ClusterStorage(Dependencies dependencies, long epoch, String note) {
         super(dependencies);

@@ -92,7 +92,8 @@ final class RedisRecords implements RecordStore {
         return streams.get()
                 .whileOpen(
                         record.id(),
-                        () -> writeUntilKnown(() -> liveLog.register(record.id(), RecordText.description(record)), false)
+                        () -> writeUntilKnown(
+                                        () -> liveLog.register(record.id(), RecordText.description(record)), false)
                                 .compose(registered -> local.replace(record)));
     }
 

@@ -49,8 +49,8 @@ public final class UnfinishedRunFile {
                 .filter(StreamObjects::isRecord)
                 .map(StreamObjects::owning)
                 .collect(Collectors.toSet());
-        byte[] content =
-                backup.get(listed.get(0).name(), 0, Math.toIntExact(listed.get(0).bytes()));
+        byte[] content = backup.get(
+                listed.get(0).name(), 0, Math.toIntExact(listed.get(0).bytes()));
         List<String> missing = new ArrayList<>();
         List<String> older = new ArrayList<>();
         new String(content, StandardCharsets.UTF_8)

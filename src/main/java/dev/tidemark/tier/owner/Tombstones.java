@@ -27,8 +27,8 @@ public final class Tombstones {
     private static final String NAME = "tombstone";
     private static final Pattern TIMED = Pattern.compile(".*/" + NAME + "-(\\d{1,18})");
     /**
-     * Longest time before an owner's first sweep. A shard may move more often than sweeps are due, and would never have
-     * one.
+     * Longest time before an owner's first sweep. A shard may move more often than sweeps are due, and must still be
+     * swept.
      */
     private static final long FIRST_SWEEP_MS = 600_000;
 
