@@ -206,6 +206,11 @@ public final class Backup {
         if (!parsed.id().equals(stream)) {
             throw new IOException("this isn't the record of " + stream + ": it was just made anew");
         }
+        if (parsed.deleted()) {
+            // The next run marks the whole stream. A tombstone in one member alone would hide that member from
+            // restores.
+            throw new IOException(stream.name() + " is just being deleted");
+        }
         Known known = known(StreamObjects.of(stream));
         known.erased = parsed.erasure().through();
         if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
