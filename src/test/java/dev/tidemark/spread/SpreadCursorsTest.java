@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.read.TailAnswer;
@@ -20,6 +21,7 @@ import dev.tidemark.remote.ShardReads;
 import dev.tidemark.spread.merge.EventRun;
 import dev.tidemark.spread.merge.SpreadFeed;
 import dev.tidemark.spread.merge.SpreadPosition;
+import dev.tidemark.spread.merge.SpreadRange;
 import dev.tidemark.spread.merge.SpreadTail;
 import io.vertx.core.Future;
 import java.util.ArrayList;
@@ -83,6 +85,41 @@ class SpreadCursorsTest {
         cursors.forEach(cursor -> assertEquals(Problem.Kind.POSITION_AHEAD, refusal(cursor)));
         stored[member] = event;
         cursors.forEach(cursor -> assertEquals(Problem.Kind.UNAVAILABLE, refusal(cursor)));
+    }
+
+    /** The cursor after the last provisional event of a bounded range lies before these events. */
+    @Test
+    void aReadRepeatsNoProvisionalEventOfAMemberWhoseOwnerIsInDoubt() {
+        ScriptedMembers members = new ScriptedMembers(true);
+        Position provisional = members.id(20, 0);
+        StreamState state = members.state(members.id(10, 0), true);
+        SpreadStream doubted = members.stream((member, call, with) -> {
+            if (call.equals("reach")) {
+                return Future.succeededFuture(new MemberCalls.MemberState(state, Position.ZERO, 0, 0));
+            }
+            Cursor after =
+                    ((ReadRequest) with[1]).bounds(members.spread.generation()).after();
+            ChunkBuilder chunk = ChunkBuilder.inGivenOrder(members.spread.generation(), 1, 64);
+            ChunkBuilder stored = new ChunkBuilder(members.spread.generation(), 0);
+            stored.add(new Event(provisional, provisional, 1, Event.NO_TIME, false, "text/plain", null, new byte[1]));
+            Cursor arrived = new Cursor(after.generation(), after.position(), List.of(provisional));
+            chunk.addForReader(stored.view(), 0, arrived.bytes(), true);
+            List<Slice> events = member == 0 ? List.of(chunk.view().slice()) : List.of();
+            return Future.succeededFuture(
+                    new ShardReads.Page(new ReadPage(events, List.of(), after, true, true, member != 0), state));
+        });
+        ReadRequest request = new ReadRequest(null, null, null, null, 5, false, View.LIVE, false);
+        Reads.Scan scan = SpreadRange.start(doubted, request, () -> request.bounds(members.spread.generation()))
+                .result();
+
+        List<ReadPage> pages = new ArrayList<>();
+        do {
+            pages.add(scan.next(10, 1_000).result());
+        } while (!pages.get(pages.size() - 1).end());
+
+        assertEquals(
+                1, pages.stream().mapToInt(page -> Slice.count(page.events())).sum());
+        assertFalse(pages.get(pages.size() - 1).complete());
     }
 
     /** Follows for ten seconds; gives the last call. */

@@ -24,6 +24,9 @@ final class MemberBuffer {
     /** True if the last page reached the end of the member, or of the range. */
     boolean atEnd;
 
+    /** True if the last page reached the end, but the member's node may have lost the shard to another by then. */
+    boolean endIsUnsure;
+
     EventRun events = EventRun.rising(List.of());
     final Deque<Gap> gaps = new ArrayDeque<>();
 
@@ -44,6 +47,7 @@ final class MemberBuffer {
         page.gaps().stream().sorted(Comparator.comparing(Gap::from)).forEach(gaps::add);
         fetched = page.cursor();
         atEnd = page.bounded() && page.complete();
+        endIsUnsure = page.bounded() && !page.complete();
         through = Position.max(through, fetched.position());
         if (atEnd) {
             through = Position.max(through, found.before().seam().frontier());

@@ -167,6 +167,11 @@ public final class SpreadRange implements Reads.Scan {
                     reached && whole,
                     whole || !reached));
         }
+        if (stream.spread.windowed() && view == View.LIVE && wanted.stream().anyMatch(buffer -> buffer.endIsUnsure)) {
+            // The cursor of a member's last page may lie before its provisional events, so another page would repeat
+            // them.
+            return Future.succeededFuture(incompleteEnd());
+        }
         PageSize part = size.among(
                 (int) merge.buffers.stream().filter(buffer -> !buffer.atEnd).count());
         return stream.askAll(
@@ -184,11 +189,14 @@ public final class SpreadRange implements Reads.Scan {
                                 : null)
                 .compose(pages -> acceptPages(wanted, pages)
                         ? merged(eventsMax, bytesMax)
-                        : Future.succeededFuture(
-                                new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false)));
+                        : Future.succeededFuture(incompleteEnd()));
     }
 
-    /** Stores each page in its member's lane. False if a member can't return anything now. */
+    private ReadPage incompleteEnd() {
+        return new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false);
+    }
+
+    /** Stores each page in its member's buffer. False if a member can't return anything now. */
     private boolean acceptPages(List<MemberBuffer> wanted, List<Optional<ShardReads.Page>> pages) {
         for (MemberBuffer buffer : wanted) {
             ShardReads.Page found = pages.get(buffer.member).orElse(null);
