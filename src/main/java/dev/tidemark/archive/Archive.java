@@ -233,7 +233,7 @@ public final class Archive implements AutoCloseable {
         } finally {
             lock.unlock();
         }
-        // The fold must recover the archive's end, or repair the damage.
+        // A fold is needed to recover the archive's end after files were lost, or to repair damage that a read found.
         return (hasChanged && !stream.hasPublishedEnd()) || stream.hasNewHoles();
     }
 
@@ -324,15 +324,19 @@ public final class Archive implements AutoCloseable {
     public void forgetClosed(Predicate<StreamId> isIdle) {
         for (StreamId id : streams.keySet()) {
             streams.computeIfPresent(id, (same, stream) -> {
+                // Keep an archive that was used since the last call, has open files, or belongs to a stream that is
+                // awake.
                 if (stream.takeUse() || open.has(stream) || !isIdle.test(id)) {
                     return stream;
                 }
                 stream.close();
+                // delete() removes no files. It only makes this object refuse further use.
                 stream.delete();
                 return null;
             });
         }
-        // A fault may end without a change of the folder, as when a file becomes readable again.
+        // Forget the results with faults of idle streams, so that their next check reads the folder again. A fault may
+        // end without a change of the folder, as when a file becomes readable again.
         quickChecks
                 .entrySet()
                 .removeIf(check -> check.getValue().hasFaults()

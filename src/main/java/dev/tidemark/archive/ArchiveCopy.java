@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An excerpt's <i>key</i> is its event's id, or for other kinds the id of the event before it. A <i>hole</i> is a
  * run of unreadable or missing excerpts.
+ *
+ * <p>A <i>part</i> is here one result of {@link #next}, and the <i>copy</i> is all parts together. The <i>totals</i>
+ * are the counts of everything that was archived up to one point.
  */
 public final class ArchiveCopy {
     /**
@@ -84,10 +87,10 @@ public final class ArchiveCopy {
             return read(nothing, read);
         }
 
-        /** See {@link ArchiveReader#removed}. */
+        /** The ranges before the oldest event whose files are gone: first the pruned one, and then a lost one. */
         List<Gap> removed();
 
-        /** See {@link ArchiveAppender#producers}. */
+        /** The remembered requests of producers at the archive's end, by stripe. */
         Map<Integer, List<StoredRequest>> producers();
 
         /** The totals of the pruned files, if the files right after them are lost; otherwise null. */
@@ -101,7 +104,7 @@ public final class ArchiveCopy {
         }
     }
 
-    /** Distance within which the last waypoint is searched first; see {@link Excerpt#span}. */
+    /** Number of events that {@link #totalsBefore} first goes back to find a waypoint. */
     private static final long NEAR_WAYPOINT = 256;
 
     private final Source archive;
@@ -117,13 +120,17 @@ public final class ArchiveCopy {
     private Erasure erasure = Erasure.NONE;
     /** Maps the first id of a copy to the highest id that the copy may have. */
     private UnaryOperator<Position> ends;
-    /** The last event of the copy that this one continues or replaces; null if there is none. */
+    /**
+     * The last event of the <i>earlier copy</i>, which this one continues or replaces; null if there is none. In the
+     * tier, that is the end of the segments so far. A copy that begins before this position repeats events of the
+     * earlier one. It may replace them only if it has them all, which the next two fields track.
+     */
     private @Nullable Position otherEnd;
 
-    /** True once the copy has passed a hole. */
+    /** True once any part has met a hole. Never reset. */
     private boolean hasHole;
 
-    /** True if the copy has reached {@link #otherEnd} before any hole. */
+    /** True if the copy has reached the event {@link #otherEnd} while {@link #hasHole} was still false. */
     private boolean hasOther;
 
     /** Totals up to {@link #last}; null before the first part. */
@@ -133,8 +140,8 @@ public final class ArchiveCopy {
     public ArchiveCopy(Source archive, Position after) {
         this.archive = archive;
         last = after;
-        // A copy of the shared queue ends with the file in which it begins, so that a segment can be deleted together
-        // with its file.
+        // The shared queue is stored as an archive too. Its copy ends with the roll file in which it begins, so that
+        // the tier can delete a segment together with that file. Other copies have no limit by default.
         ends = first ->
                 archive.id().name().isShared() ? RollFiles.HOURLY.last(RollFiles.HOURLY.cycleOf(first)) : Position.MAX;
     }
@@ -148,7 +155,10 @@ public final class ArchiveCopy {
         ends = lastFor;
     }
 
-    /** Names the last event of an earlier copy. The archive may have lost that event since, and more after it. */
+    /**
+     * Names the last event of an earlier copy, which this one continues or replaces. The archive may have lost that
+     * event since, and more after it.
+     */
     public void follow(Position end) {
         otherEnd = end;
     }
@@ -184,10 +194,13 @@ public final class ArchiveCopy {
      */
     public Part next(int bytes) {
         PartBuilder builder = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
-        // The hole comes from pruning, and isn't damage. End the copy with an empty part.
+        // The files right after the previous part were pruned while this copy ran. The read then went on in a later
+        // file, and saw a hole. That isn't damage, and must not be copied as a hole. So discard the part, which ends
+        // the copy. The first part (totals == null) is exempt, because a copy may simply begin later.
         if (totals != null && builder.lacksSome && hasLeft(last.next())) {
             builder = new PartBuilder(bytes);
         }
+        // A part without an event is returned empty, and the copy's position stays.
         if (builder.wholeCount > 0) {
             totals = builder.totals;
             last = builder.last;
@@ -201,29 +214,34 @@ public final class ArchiveCopy {
     }
 
     /**
-     * True if the file of a position has been removed. Call this after the read, because a pruning publishes the
-     * removal before it deletes.
+     * True if the file of a position is gone: pruned, or lost together with all older files. Call this after the read.
+     * A pruning publishes the removal before it deletes files, so a read that missed a file is always noticed.
      */
     private boolean hasLeft(Position position) {
         return archive.removed().stream().anyMatch(gap -> !gap.to().isBefore(position));
     }
 
+    /** Reads the excerpts after {@link #last} into a new part, until the part is large enough or the copy ends. */
     private PartBuilder take(ReaderLease lease, int bytes) {
         ExcerptAddress start = new ArchiveSearch(lease).startAfter(last);
         PartBuilder builder = new PartBuilder(bytes);
         ArchiveTotals known = totals;
         boolean counted = known != null;
+        // The first part must find the totals at its start in the archive. Later parts continue those of the previous.
         builder.totals = known == null ? totalsBefore(lease, start) : known.copy();
         ArchiveTotals pruned = known == null && last.equals(Position.ZERO) ? archive.beforeLostFiles() : null;
         if (pruned != null) {
-            // Readers assume that everything before a copy's first waypoint was pruned, so the lost files need a hole.
+            // This copy is of the whole archive, but the oldest files were lost, not pruned. Readers assume that
+            // everything before a copy's first waypoint was pruned, and would report no loss. So begin with the totals
+            // of the files that really were pruned, and mark a hole from there on.
             builder.totals = pruned.copy();
             builder.hole = true;
         }
         builder.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
-        // Forget the holes that the search has passed.
+        // Reset the reader's flag for holes. The searches above may have passed holes that lie outside this part.
         var unused = reader.takeHole();
+        // find() passes each readable excerpt to the function, and stops when that returns true.
         lease.find(start, excerpt -> {
             if (excerpt.hasEvents() && excerpt.compareKey(last) > 0 && isBeyond(excerpt.firstKey())) {
                 return true;
@@ -241,6 +259,7 @@ public final class ArchiveCopy {
         return builder;
     }
 
+    /** True if an event lies above the copy's limit. The first call fixes that limit, from the copy's first event. */
     private boolean isBeyond(Position event) {
         if (through.equals(Position.MAX)) {
             through = ends.apply(event);
@@ -248,11 +267,17 @@ public final class ArchiveCopy {
         return event.isAfter(through);
     }
 
-    /** @param counted true if the totals have everything up to {@link #last} already */
+    /**
+     * Adds one excerpt to the part, after any waypoints that must precede it.
+     *
+     * @param counted true if the builder's totals already include everything up to {@link #last}
+     */
     private void take(Excerpt excerpt, PartBuilder builder, boolean counted) {
         int order = excerpt.compareKey(last);
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
-            // The excerpt precedes the part. A read starts early if the position lies inside a block or after a hole.
+            // The excerpt precedes the part, and isn't copied. A read starts early if `last` lies inside a block or
+            // after a hole. A hole before this excerpt lies before the part too, and so doesn't matter. A recorded loss
+            // may reach into the part, so remember its end, unless an event follows it.
             builder.hole = false;
             if (excerpt.hasEvents()) {
                 builder.lostThrough = Position.ZERO;
@@ -265,22 +290,31 @@ public final class ArchiveCopy {
             return;
         }
         if (otherEnd != null && builder.count == 0) {
-            // A rebuild from this copy must take all events up to here from the earlier copy.
+            // The archive may have lost the earlier copy's newest events, so that its own last event lies below `last`.
+            // The part's first waypoint must name `last` anyway. A rebuild then knows that all events up to there come
+            // from the earlier copy.
             builder.totals.last = Position.max(builder.totals.last, last);
         }
-        // A waypoint names the event before it. If that event hasn't come, a file is missing.
+        // Either unreadable excerpts were skipped, or a whole file is missing. A missing file shows in the next
+        // waypoint, whose key names an event that hasn't come.
         builder.lacksSome |= builder.hole || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
         hasHole |= builder.lacksSome;
         hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
-        // The record of this loss stands before the beginning of the copy.
+        // A loss was recorded before the part, and reaches into it. For example, the earlier copy ends at id 80. Then
+        // the archive lost its events after id 75, and recorded a loss up to id 90. That record has the key 75, so it
+        // isn't copied. Without a hole, readers of the copy would get no gap from 80 to 90.
         builder.hole |= builder.lostThrough.isAfter(last);
         builder.lostThrough = Position.ZERO;
         long generation = archive.id().generation().number();
-        // Each part must begin with a waypoint that has the totals before it.
+        // Each part must begin with an ordinary waypoint that has the totals before it. Write one, unless this excerpt
+        // is such a waypoint, and no hole lies before it.
         if (builder.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || builder.hole)) {
             codec.waypoint(generation, builder.totals);
             builder.add(codec.bytes(), codec.length(), builder.totals.last);
         }
+        // Mark a pending hole with a special waypoint, whose key is the hole's end: the position just before this
+        // excerpt. An ordinary waypoint needs no such marker, because its own key reveals the missing events. No marker
+        // is written either if the hole has no room for an event.
         if (builder.hole
                 && !excerpt.isWaypoint()
                 && excerpt.before().isAfter(Position.max(last, builder.totals.last))) {
@@ -288,7 +322,7 @@ public final class ArchiveCopy {
             builder.add(codec.bytes(), codec.length(), excerpt.before());
             builder.hole = false;
         }
-        // The hole stays pending until an event or a waypoint shows where it ends.
+        // An event or a waypoint shows where the hole ends. After any other excerpt, an unmarked hole stays pending.
         builder.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
         builder.take(excerpt);
     }
@@ -297,7 +331,8 @@ public final class ArchiveCopy {
     private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress address) {
         // A file's first excerpt is a waypoint with the totals of all earlier files, so it is always read.
         long end = Math.max(1, address.index());
-        // In a long file each day has a waypoint, so a short way back is mostly enough.
+        // Try a short way back first. That is mostly enough in a long file, where each day has a waypoint. The second
+        // turn goes back by Recovery.WINDOW, which always includes one.
         for (long distance = NEAR_WAYPOINT; ; distance = Recovery.WINDOW) {
             ArchiveTotals before = new ArchiveTotals();
             long start = lease.reader().back(address.cycle(), end, distance);
@@ -333,8 +368,9 @@ public final class ArchiveCopy {
     }
 
     /**
-     * Reads the producers' requests within some bounds. If their files were pruned, uses the checkpoint that the
-     * pruning wrote at the archive's end, without the requests beyond this copy.
+     * Reads the producers' requests within some bounds. The files of that range may have been pruned meanwhile. A
+     * pruning first writes a new checkpoint at the archive's end, so that one is used then. Its requests that lie
+     * beyond this copy are left out.
      */
     private Map<Integer, List<StoredRequest>> requests(ProducerBounds bounds) {
         Map<Integer, List<StoredRequest>> read = archive.producers(bounds);
@@ -374,7 +410,10 @@ public final class ArchiveCopy {
         return before.events;
     }
 
-    /** See {@link ArchiveReader#lostBefore}, from a part that has the first event above the position. */
+    /**
+     * The number of events that are recorded as lost before the first event above a position. It is computed from a
+     * part that has this event; -1 if the part lacks the event, or is damaged.
+     */
     public static long lostBefore(Position after, byte[] part) {
         ArchiveTotals before = new ArchiveTotals();
         Excerpt excerpt = new Excerpt();
@@ -399,24 +438,35 @@ public final class ArchiveCopy {
         return totals == null ? 0 : totals.events;
     }
 
-    /** Collects the excerpts of one part. Excerpts after the last event are left for the next part. */
+    /**
+     * Collects the excerpts of one part. A part must end with an event, but it isn't known in advance which excerpt is
+     * the last. So all are collected, and the fields that begin with {@code whole} describe the part up to its last
+     * event. Later excerpts are cut off, and are read again for the next part.
+     */
     private static final class PartBuilder {
         private final int bytesWanted;
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         private int count;
         private int blockBytes;
-        /** True if unreadable excerpts were skipped, and the copy has no marker for that hole yet. */
+        /**
+         * True while a hole is pending: something was skipped, and the part doesn't show that yet. Reset once a marker,
+         * an event or a waypoint has been added.
+         */
         private boolean hole;
-        /** True if the part has a hole anywhere. */
+        /** True if unreadable or missing excerpts lay anywhere in this part. Unlike {@link #hole}, never reset. */
         private boolean lacksSome;
-        /** End of the recorded losses since the last event before this part. */
+        /**
+         * The end of the losses whose records lie between the last event before this part and the part's start. If it
+         * reaches into the part, it causes a {@link #hole}. Used only if there is an earlier copy.
+         */
         private Position lostThrough = Position.ZERO;
 
+        // The key of the part's first excerpt, the id of its last event, and the totals after all excerpts so far.
         private Position first = Position.ZERO;
         private Position last = Position.ZERO;
         private ArchiveTotals totals = new ArchiveTotals();
 
-        // The part up to the last event.
+        // The size of the part up to its last event, in bytes and in excerpts.
         private int wholeBytes;
         private int wholeCount;
         /** Totals up to the last event, if more excerpts came since. */
@@ -426,12 +476,14 @@ public final class ArchiveCopy {
             this.bytesWanted = bytesWanted;
         }
 
+        /** Adds encoded bytes without counting them in the totals. */
         void add(byte[] excerpt, int length, Position key) {
             first = count == 0 ? key : first;
             bytes.write(excerpt, 0, length);
             count++;
         }
 
+        /** Adds an excerpt of the archive, and counts it in the totals. */
         void take(Excerpt excerpt) {
             if (!excerpt.hasEvents() && wholeTotals == null) {
                 wholeTotals = totals.copy();
@@ -450,6 +502,7 @@ public final class ArchiveCopy {
             return wholeBytes >= bytesWanted;
         }
 
+        /** Makes everything that was added so far belong to the part. */
         void endsHere() {
             wholeBytes = bytes.size();
             wholeCount = count;

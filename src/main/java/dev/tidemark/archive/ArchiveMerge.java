@@ -44,7 +44,9 @@ public final class ArchiveMerge {
     /** The highest position that any member has pruned. The result begins after it. */
     private final Position begin;
 
+    /** The result has no event above this position. */
     private final Position cut;
+
     private final ArchiveRebuild target;
     private final ExcerptCodec codec = new ExcerptCodec();
     private final Excerpt excerpt = new Excerpt();
@@ -64,6 +66,8 @@ public final class ArchiveMerge {
     /** Writes and publishes the archive. */
     public void run() {
         leaveOutBeginning();
+        // Merge the members' items by their position. At the same position, an event precedes a record of missing
+        // ordinals.
         PriorityQueue<MemberReader> next =
                 new PriorityQueue<>(Comparator.comparing((MemberReader reader) -> reader.items.element().place)
                         .thenComparing(reader -> reader.items.element().missing != null));
@@ -78,7 +82,10 @@ public final class ArchiveMerge {
         target.publish();
     }
 
-    /** Counts the events up to {@link #begin} as pruned. */
+    /**
+     * Skips the members' events up to {@link #begin}, and writes a first waypoint with their totals. The target takes
+     * everything before that waypoint as pruned.
+     */
     private void leaveOutBeginning() {
         Map<Integer, StripeCount> counts = new TreeMap<>();
         ArchiveTotals before = new ArchiveTotals();
@@ -98,6 +105,7 @@ public final class ArchiveMerge {
     private void write(int stripe, Item item) {
         Missing missing = item.missing;
         if (missing == null) {
+            // In its member's archive, each event has stripe 0. Give it the member's number as its stripe.
             ExcerptCodec.moveTo(stripe, item.event);
             target.take(item.event);
         } else {
@@ -142,12 +150,19 @@ public final class ArchiveMerge {
         private final int stripe;
         private final Member member;
         private final ArchiveCopy copy;
+
+        /** The member's next items, in the order in which they are written. */
         private final Deque<Item> items = new ArrayDeque<>();
 
-        /** Missing ordinals whose position depends on the next event. */
+        /**
+         * Records of missing ordinals that were read after the last event. They become items when the next event or the
+         * member's end is known, because they must be written before that.
+         */
         private final List<Missing> waiting = new ArrayList<>();
 
         private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
+
+        /** The requests of producers so far: those of the last checkpoint, and those of the later events. */
         private final List<StoredRequest> requests = new ArrayList<>();
 
         /** The ordinals that the member had pruned; null before its first waypoint. */
@@ -156,7 +171,9 @@ public final class ArchiveMerge {
         /** The last event that was read or pruned. */
         private Position last = Position.ZERO;
 
+        /** The highest ordinal among the items so far. */
         private long lastOrdinal;
+
         private boolean ended;
 
         MemberReader(int stripe, Member member) {
@@ -165,6 +182,7 @@ public final class ArchiveMerge {
             copy = member.archive.copy(Position.ZERO);
         }
 
+        /** Drops the items up to {@link #begin}. Returns their counts, added to those that the member had pruned. */
         StripeCount skipBeginning() {
             // Read the first waypoint, which sets `pruned`.
             boolean unused = hasNext();
@@ -179,6 +197,7 @@ public final class ArchiveMerge {
             return count;
         }
 
+        /** True if the member has another item. Reads on until there is one. */
         boolean hasNext() {
             while (items.isEmpty() && !ended) {
                 byte[] part = copy.next(PART_BYTES).excerpts();
@@ -205,8 +224,9 @@ public final class ArchiveMerge {
 
         private void take(Excerpt excerpt) {
             if (excerpt.marksHole()) {
-                // Write the hole as a loss, because only a loss can span the events of other members. A hole has no
-                // ordinal, so the loss repeats the last one.
+                // A hole says that everything between two ids is unreadable. In the merged archive, events of other
+                // members lie between those ids, and only a loss can span events. So write the hole as a loss. A loss
+                // needs an ordinal, and a hole has none, so the last ordinal is used again.
                 long ordinal = Math.max(
                         1,
                         excerpt.stripesBefore()
@@ -244,7 +264,10 @@ public final class ArchiveMerge {
             lastOrdinal = Math.max(lastOrdinal, excerpt.ordinal());
         }
 
-        /** Turns the waiting missing ordinals into items, at positions no higher than {@code highest}. */
+        /**
+         * Turns the waiting records into items. Each is placed at the end of its gap, after the other members' events
+         * within that gap, but no higher than {@code highest}.
+         */
         private void place(Position highest) {
             for (Missing missing : waiting) {
                 items.add(new Item(Position.min(missing.through, highest), new byte[0], 0, missing));
@@ -259,10 +282,13 @@ public final class ArchiveMerge {
          */
         private void end() {
             ended = true;
+            // First the losses that the archive has recorded after the last event: drop those that begin at or after
+            // the cut, and shorten the others to end there.
             waiting.removeIf(missing -> missing.lost && !missing.after.isBefore(cut));
             waiting.replaceAll(missing ->
                     new Missing(missing.ordinals, missing.lost, missing.after, Position.min(missing.through, cut)));
             place(cut);
+            // Then the losses that the archive doesn't have yet. Each takes the member's next free ordinal.
             for (Gap loss : member.lossesAtEnd) {
                 if (loss.from().isBefore(cut)) {
                     long ordinal = Math.max(lastOrdinal, pruned == null ? 0 : pruned.lastOrdinal()) + 1;

@@ -31,6 +31,10 @@ import java.util.function.LongConsumer;
  * Blocks; one thread.
  *
  * <p>A <i>hole</i> is a run of excerpts that the copy lacks, because they couldn't be read.
+ *
+ * <p>A rebuild has two phases. At first, excerpts below {@link #needed} are only counted, as if they had been pruned.
+ * From {@link #begin} on, excerpts are written. The <i>totals</i> are the counts of everything that was archived up to
+ * one point.
  */
 public final class ArchiveRebuild implements AutoCloseable {
     private final Archive archives;
@@ -45,25 +49,36 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** Events that aren't appended yet; they go into one roll file. */
     private ChunkBuilder events;
 
+    /** The last position that the roll file of {@link #events} can hold. A later event begins a new slice. */
     private Position sliceEnd = Position.ZERO;
+
     /** The last event. */
     private Position last = Position.ZERO;
-    /** The counts up to this position were compared with a waypoint's totals. */
+    /**
+     * The position of the last totals that were compared with the new archive, from a waypoint or a copy's end. A loss
+     * that is found later lies above this position.
+     */
     private Position compared = Position.ZERO;
 
     /** Totals of what is left out at the beginning. */
     private ArchiveTotals before = new ArchiveTotals();
 
     /**
-     * Records of missing ordinals after the last omitted event. Readers of the next event need them, so they are
-     * written if that event is kept.
+     * Tasks that write the records of missing ordinals which follow the last omitted event. Readers get such a record
+     * together with the next event. So the tasks are run if that event is kept, and dropped if it is omitted.
      */
     private final List<Runnable> missingSince = new ArrayList<>();
 
-    /** The totals before the records in {@link #missingSince}. */
+    /**
+     * The totals before the records in {@link #missingSince}. If those records are written, these totals replace
+     * {@link #before}, so that nothing is counted twice.
+     */
     private ArchiveTotals beforeMissing = before;
 
-    /** End of a hole that the copy has marked, until the next event has come; otherwise {@link Position#ZERO}. */
+    /**
+     * The end of the last hole that the copy has marked; {@link Position#ZERO} before the first. The hole is pending
+     * while this lies after {@link #last}. It is archived with the next event, whose ordinal shows how much is missing.
+     */
     private Position holeThrough = Position.ZERO;
 
     /** End of the last loss that was archived. */
@@ -75,11 +90,16 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** True once the excerpts that are left out at the beginning have ended. */
     private boolean begun;
 
+    /** True once something was appended, so that {@link #publish} has something to fsync. */
     private boolean written;
+
     private long eventCount;
     private long lostCount;
 
-    /** The ordinals of a stripe that the new archive accounts for. */
+    /**
+     * The ordinals of a stripe that the new archive accounts for: as events, as lost or as void. {@code total} counts
+     * them as they are added, for the comparison with a waypoint's total.
+     */
     private static final class Accounted {
         private OrdinalSet ordinals = new OrdinalSet();
         private long total;
@@ -91,10 +111,13 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
+     * Begins a new archive.
+     *
      * @param archives holds the new archive
      * @param record the stream's record, which must be on disk there
      * @param needed events below this position are left out, as if they had been pruned
-     * @param foldMs sets the time of that archive, so that its files are those of the old one
+     * @param foldMs sets the clock of {@code archives}. The time of a fold chooses the roll file of an adopted
+     *     stream, so the rebuild replays that time to get the same files as the old archive
      */
     public ArchiveRebuild(Archive archives, StreamRecord record, Position needed, LongConsumer foldMs) {
         this.archives = archives;
@@ -153,6 +176,8 @@ public final class ArchiveRebuild implements AutoCloseable {
                 useBlocks();
             }
             loaded.eachPart(part -> {
+                // An excerpt without events has the key of the event before it. So it is new even if its key equals
+                // `last`.
                 int order = part.compareKey(last);
                 if (order > 0 || (order == 0 && !part.hasEvents())) {
                     takeNew(part);
@@ -171,6 +196,7 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     private void takeNew(Excerpt excerpt) {
         if (!begun) {
+            // Still in the first phase. Ordinary waypoints and everything below `needed` are only counted.
             if ((excerpt.isWaypoint() && !excerpt.marksHole()) || excerpt.compareKey(needed) < 0) {
                 leaveOut(excerpt);
                 return;
@@ -181,6 +207,8 @@ public final class ArchiveRebuild implements AutoCloseable {
             holeThrough = excerpt.key();
         } else if (excerpt.isWaypoint()) {
             compare(excerpt.key(), excerpt.stripesBefore());
+            // The following events were in the waypoint's roll file. Append the earlier ones, and set the clock to that
+            // file's time.
             if (excerpt.cycle() != RollFiles.NONE) {
                 flush();
                 foldMs.accept(rollFiles.startMs(excerpt.cycle()));
@@ -209,6 +237,7 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     // ---- totals
 
+    /** Counts an excerpt of the first phase as pruned, without writing it. */
     private void leaveOut(Excerpt excerpt) {
         if (excerpt.compareKey(last) > 0) {
             missingSince.clear();
@@ -224,6 +253,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         last = before.last;
     }
 
+    /** Ends the first phase, unless that is done. */
     private void begin() {
         if (begun) {
             return;
@@ -239,6 +269,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         if (before.cycle != RollFiles.NONE) {
             foldMs.accept(rollFiles.startMs(before.cycle));
         }
+        // Nothing was omitted, so the archive needs no marker of a pruning.
         if (before.stripes().isEmpty() && before.last.equals(Position.ZERO)) {
             return;
         }
@@ -281,10 +312,16 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
+    /**
+     * Compares the new archive with the counts that the old one had at a position, and archives the difference as lost.
+     * For example, a waypoint counts 100 ordinals, and only 1 to 60 and 71 to 100 have come. Then 61 to 70 are lost.
+     */
     private void compare(Position through, Map<Integer, StripeCount> counts) {
         counts.forEach((stripe, count) -> {
             Accounted accounted = of(stripe);
             long missing = count.total() - accounted.total;
+            // Not every absent ordinal is lost. With an acceptance window, an event with a lower ordinal may be sorted
+            // after the waypoint. So take only as many as the totals lack, beginning with the lowest.
             for (OrdinalRange range : accounted.ordinals.missingThrough(count.lastOrdinal())) {
                 if (missing > 0) {
                     long end = Math.min(range.last(), range.first() + missing - 1);
@@ -297,10 +334,15 @@ public final class ArchiveRebuild implements AutoCloseable {
         compared = through;
     }
 
-    /** Archives a loss that lies between the events with the ordinals next to it, as far as these are there. */
+    /**
+     * Archives some ordinals as lost. The gap is made as narrow as possible: it lies between the events with the
+     * neighbouring ordinals, if the archive has them. Otherwise it reaches from {@link #compared} to {@code through}.
+     */
     private void lost(int stripe, OrdinalRange ordinals, Position through) {
+        // entryOf() reads the archive, and sees only published events.
         publish();
-        // With an acceptance window, an entry id can lie above the ids of later events.
+        // The gap begins at the entry id of the preceding ordinal. With an acceptance window, that can lie above the
+        // ids of later events, so it is limited to the last event.
         Position entry = archive.entryOf(stripe, ordinals.first() - 1, compared);
         Position before = Position.max(compared, Position.min(entry, last));
         Position nextEntry = archive.entryOf(stripe, ordinals.last() + 1, compared);
@@ -316,8 +358,10 @@ public final class ArchiveRebuild implements AutoCloseable {
     // ---- writing
 
     /**
-     * Records a hole before an event. If the event is sorted at its time of arrival, all missing lower ordinals were in
-     * the hole, and are archived as lost.
+     * Archives the pending hole, before the event {@code next}. If that event's id is its entry id, it is sorted at its
+     * time of arrival. All lower ordinals must then have come before it. So the absent ones were in the hole, and are
+     * archived as lost. Otherwise, or if none is absent, the new archive gets a marker of a hole, which has no
+     * ordinals.
      */
     private void hole(Excerpt next) {
         List<OrdinalRange> gone = next.entry().equals(next.key())
@@ -334,11 +378,15 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Records a hole if the totals name an event that hasn't come, and no loss covers it. The counts don't show such a
-     * hole if the server lost events of the copy and assigned their ordinals again. The hole's size is unknown, so it
-     * counts as one event.
+     * Archives a hole that the counts don't reveal. Suppose that a server lost events which the copy has, and assigned
+     * their ordinals again. If a later part of the copy is missing, the ordinals may still add up. But the last
+     * waypoint then names an event that hasn't come. The hole's size is unknown, so it counts as one event.
+     *
+     * @param next id of the event that is about to be added
      */
     private void uncountedHole(Position next) {
+        // The three conditions: the last totals name an event after our last one; no archived loss or hole covers that
+        // event; and it lies before the next event.
         if (compared.isAfter(last)
                 && compared.isAfter(Position.max(lostThrough, holeThrough))
                 && compared.isBefore(next)) {
@@ -367,6 +415,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         eventCount++;
     }
 
+    /** Appends the collected events as one slice, with blanks for those that the record lists as erased. */
     private void flush() {
         if (!events.isEmpty()) {
             archive.append(record.erasure().forArchive(List.of(events.seal().slice())));

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads pages from a copy of an archive, such as the tier's: the same events and gaps that the archive itself would
  * return. Blocks; one thread.
+ *
+ * <p>A <i>block</i> is here a block of a segment: a run of excerpts that is stored and read as one
+ * ({@link CopiedBlocks}). Only {@link #hasBlocks} means the compressed blocks of events.
  */
 public final class CopiedPages {
     private final CopiedBlocks blocks;
@@ -115,7 +118,10 @@ public final class CopiedPages {
         return true;
     }
 
-    /** The offset after the last event at or below a position. Any records there belong to the next event. */
+    /**
+     * The offset in a block at which a read above {@code after} begins: just after the last event at or below that
+     * position. The records that follow this event belong to the next event, so they are included.
+     */
     private int offsetAfter(byte[] block, Position after) {
         int afterEvent = 0;
         int at = load(excerpt, block, 0);
@@ -123,11 +129,12 @@ public final class CopiedPages {
             afterEvent = excerpt.hasEvents() ? at : afterEvent;
             at = at < block.length ? load(excerpt, block, at) : -1;
         }
-        // The event may lie inside an excerpt with several.
+        // The loop has stopped at the first excerpt with a higher key. If that is a compressed block which begins at or
+        // below `after`, start with that excerpt.
         return at >= 0 && !excerpt.firstKey().isAfter(after) ? at - excerpt.length() : afterEvent;
     }
 
-    /** Reads forward, see {@link ArchiveReader#read}. */
+    /** Reads the oldest events with {@code after < id <= through}, within the limits of a page. */
     public ArchivePage read(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         ChunkBuilder events = new ChunkBuilder(generation, stripe);
         ForwardPage page =
@@ -137,6 +144,8 @@ public final class CopiedPages {
         while (address != null && !page.isDone()) {
             byte[] block = blocks.read(address);
             int from = block == null || begun ? 0 : offsetAfter(block, after);
+            // The copy's very first excerpt is a waypoint that names the pruned events. The page must not report those
+            // as missing.
             boolean oldest = address.isFirst() && from == 0;
             boolean good = block != null
                     && each(block, from, one -> {
@@ -152,16 +161,25 @@ public final class CopiedPages {
         return page.end(end);
     }
 
+    /**
+     * Converts a record of lost events into a gap. Only adopted streams get a count; in other streams, one ordinal can
+     * stand for a loss of unknown size.
+     */
     private Gap loss(Excerpt lost) {
         return generation.isAdopted()
                 ? Gap.lost(lost.missingAfter(), lost.missingThrough(), lost.ordinals())
                 : new Gap(lost.missingAfter(), lost.missingThrough(), Gap.Reason.LOST);
     }
 
-    /** Reads in reverse, see {@link ArchiveReader#readReverse}. */
+    /**
+     * Reads the newest events with {@code from <= id < before}. First goes backwards, block by block, to find the
+     * page's oldest event, and then reads forward from there.
+     */
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position top = Position.min(before, end.next());
         PageStart start = new PageStart(top, from, eventsMax, bytesMax);
+        // Begin with the block that may have the highest wanted position, top.previous(). addressAfter() finds the
+        // first block that ends above its argument, so step back once more.
         CopiedBlocks.Address address = blocks.addressAfter(top.previous().previous());
         boolean found = false;
         while (address != null && !found) {

@@ -34,11 +34,16 @@ public record LossIndex(
                 : known;
     }
 
-    /** The index after one more page, at most up to {@code watermark}. Blocks. */
+    /**
+     * Reads one more page of the archive, and returns the longer index. The index grows at most up to
+     * {@code watermark}. Blocks.
+     */
     public LossIndex grown(ArchiveReader archive, Position watermark) {
         Position end = later == null ? watermark : later.after;
         ArchivePage page = archive.read(through, end, PAGE_EVENTS, PAGE_BYTES);
-        // A page without events may end early where the archive's part in the tier ends.
+        // `last` is the position up to which the page covers the archive. A page that reports more normally ends with
+        // its last event. But a page without events can end early too, where the tier's share of the archive ends. Then
+        // take the end of its gaps, and advance by at least one position.
         Position last = !page.more()
                 ? end
                 : page.events().count() > 0
@@ -54,22 +59,27 @@ public record LossIndex(
         if (later == null || reached.isBefore(end)) {
             return new LossIndex(after, reached, all, later);
         }
+        // This index has reached the start of the later one, so join the two.
         all.addAll(later.pages);
         return new LossIndex(after, later.through, all, later.later);
     }
 
     /**
-     * Skips ahead from a page's end while the count of lost events stays the same. The steps double, and then halve
-     * down to the page's time span.
+     * Returns a position up to which no loss is recorded after a page, so that the index can skip there without
+     * reading. It probes the archive's count of lost events at later times. The step begins as the page's time span,
+     * doubles while the count stays the same, and halves otherwise. The search ends when the step is shorter than that
+     * span.
      */
     private static Position beforeNextLoss(ArchiveReader archive, Chunk events, Position end) {
         Position last = events.last();
         long lost = archive.lostBefore(last.previous());
+        // All losses of the archive are recorded before this page's end.
         if (lost == archive.count().lost()) {
             return end;
         }
         Position reached = last;
         long pageMs = Math.max(1, last.ms() - events.first().ms());
+        // A negative count means that it can't be read, and then nothing is skipped.
         for (long stepMs = pageMs; lost >= 0 && stepMs >= pageMs; ) {
             Position next = end.ms() - reached.ms() > stepMs ? new Position(reached.ms() + stepMs, 0) : null;
             if (next != null && archive.lostBefore(next) == lost) {

@@ -111,6 +111,8 @@ public final class StreamRecords {
                     return;
                 }
                 StreamRecord record = here.get(registered.id().name());
+                // Redis knows a stream that the disk lacks: there is no folder of that name, or only one of an older
+                // stream.
                 if (record == null || record.createdMs() < registered.createdMs()) {
                     here.remove(registered.id().name());
                     missing.add(registered);
@@ -172,6 +174,8 @@ public final class StreamRecords {
         Map<StreamName, StreamRecord> newest = new TreeMap<>();
         List<StreamRecord> unfinished = new ArrayList<>();
         for (StreamRecord record : byAge) {
+            // `over` is a record whose stream must still be removed: a tombstone, or the older generation that this
+            // record displaces in the map.
             StreamRecord over =
                     record.deleted() ? record : newest.put(record.id().name(), record);
             if (over != null) {

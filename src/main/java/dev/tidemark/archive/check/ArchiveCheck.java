@@ -140,6 +140,8 @@ public final class ArchiveCheck implements StreamCheck {
         }
         if (starts.size() == listed.length) {
             judgeStarts();
+            // Check the files in the order of their content, so that a renamed file is checked where it belongs. If two
+            // files have the same content, the one with the right name comes first, and the other is the duplicate.
             starts.sort(Comparator.comparingInt(CheckedFiles.Start::content)
                     .thenComparing(start -> start.cycle() != start.content())
                     .thenComparingInt(CheckedFiles.Start::cycle));
@@ -228,12 +230,14 @@ public final class ArchiveCheck implements StreamCheck {
             if (open == null) {
                 filesSeen++;
                 scan = new RollFileScan(folder.file(start.cycle()), excerptBytesMax);
+                // A spacing other than the usual one means that the file was made for blocks.
                 rules.begin(
                         start,
                         scan.header.spacing() != RollFileHeader.SPACING,
                         () -> firstUnforced(start),
                         () -> newestDay(start));
             } else if (verified.isBefore(start.content(), open.next)) {
+                // The rest of the file lies after the end that the running server has published, and isn't checked.
                 rules.endOfFile(open, false);
                 closeFile(start);
             } else {

@@ -43,6 +43,7 @@ public final class CheckRules {
     /** Number of findings of each kind in the current file. */
     private final Map<Kind, Integer> alike = new EnumMap<>(Kind.class);
 
+    /** Cycles of the files that can't be scanned at all. */
     private final Set<Integer> unusable = new HashSet<>();
 
     /** Cycles that the usable files belong to. */
@@ -66,13 +67,19 @@ public final class CheckRules {
     private int before = RollFiles.NONE;
 
     private int beforeName = RollFiles.NONE;
-    /** True if the previous file didn't continue the one before it. */
+    /**
+     * True if the previous file didn't continue the one before it. Either of those two may be the wrong file. If the
+     * current file doesn't continue the previous one either, the previous one is blamed.
+     */
     private boolean beforeDoubted;
-    /** Number of excerpts since the last waypoint that couldn't be read, at least. */
+    /**
+     * A lower bound for the excerpts since the last waypoint that couldn't be read. So many events may be missing from
+     * the count without a further finding. With {@link #hasBlocks}, any damage explains any number.
+     */
     private long damagedSinceWaypoint;
     /** True if a damaged excerpt may have been a block, with any number of events. */
     private boolean hasBlocks;
-    /** True if an event came again since the last waypoint. */
+    /** True if an event's id didn't rise since the last waypoint. */
     private boolean repeated;
     /** True if there was damage since the last good event, which explains missing ordinals. */
     private boolean hole;
@@ -133,6 +140,8 @@ public final class CheckRules {
 
     /** Reports a file that can't be scanned at all. */
     void unusable(Start start, boolean isNewest) {
+        // The newest file may be one that a killed server was just creating. That is no damage, if the file is later
+        // than the verified end, and no running server has published it.
         boolean neverVerified = isNewest && verified.cycle() < start.cycle() && verified.by() != VerifiedEnd.By.SERVER;
         Kind kind = start.unreadable() ? Kind.UNREADABLE : neverVerified ? Kind.NOTE : Kind.DAMAGED;
         String more = neverVerified ? "; it was never proven to hold anything, and is made again" : "";
@@ -155,16 +164,24 @@ public final class CheckRules {
     }
 
     /**
+     * Begins the check of a file.
+     *
      * @param forBlocks true if the file was made for blocks
+     * @param unforced finds the first excerpt that may lack its fsync, judging by the distance from the file's end
      * @param newestDay finds the start of a long file's newest day; 0 in another file
      */
     void begin(Start start, boolean forBlocks, Unforced unforced, Unforced newestDay) throws IOException {
         hasBlocks |= forBlocks;
         file = start;
         isDuplicateFile = before != RollFiles.NONE && before == start.content();
+        // Don't report events that are later than the file's name if the wrong name is reported already, or if the file
+        // may be long.
         outOfRangeReported =
                 start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
         firstUnverified = Long.MAX_VALUE;
+        // Only the newest file of a stopped server can have an unverified end. That begins after the clean stop's end
+        // if the marker names this file, and otherwise where an fsync may be lacking. A long file's earlier days were
+        // fsynced in any case.
         if (start.content() == newest && verified.by() != VerifiedEnd.By.SERVER) {
             boolean marked = verified.cycle() == newest;
             firstUnverified = Math.max(marked ? verified.count() : unforced.first(), newestDay.first());
@@ -289,6 +306,7 @@ public final class CheckRules {
             damaged(
                     scan.number,
                     "excerpt " + scan.number + " stands for damage in the file that this one was copied from");
+            // The hole may have held any number of events, as a damaged block may.
             hasBlocks = true;
             events = Math.max(events, excerpt.eventsBefore());
             last = Position.max(last, excerpt.key());
@@ -329,6 +347,7 @@ public final class CheckRules {
         CheckedOrdinals stripe = of(excerpt.stripe());
         long ordinal = excerpt.ordinal();
         excerpt.voidedOrdinals().forEach(stripe::account);
+        // Damage before this event explains the ordinals that it skips, so they aren't reported again.
         if (hole && !stripe.isNext(ordinal)) {
             stripe.doubt(ordinal - 1);
         }
@@ -339,6 +358,7 @@ public final class CheckRules {
         }
     }
 
+    /** Reports the ordinals that should have come by now, unless damage since the last event explains them. */
     private void missingOrdinals(boolean isVerified) {
         ordinals.forEach((stripe, checked) -> {
             for (OrdinalRange range : checked.takeMissing()) {
@@ -360,10 +380,13 @@ public final class CheckRules {
         }
         boolean known = waypoint.compareKey(last) == 0 && waypoint.eventsBefore() == events;
         if (repeated) {
-            // The repeated event replaced others. Report their ordinals before adopting the waypoint's totals.
+            // An event was repeated, perhaps in the place of others. Report their ordinals now, because adopting the
+            // waypoint's totals below would excuse them.
             missingOrdinals(true);
             repeated = false;
         }
+        // The waypoint disagrees with our count, which is reported or explained by now. Continue from its totals, so
+        // that the same fault isn't found again.
         if (!known) {
             waypoint.stripesBefore().forEach((stripe, count) -> of(stripe).doubt(count.lastOrdinal()));
             last = Position.max(last, waypoint.key());
@@ -375,6 +398,7 @@ public final class CheckRules {
 
     private void laterWaypoint(long number, Excerpt waypoint) {
         String who = "the waypoint in excerpt " + number;
+        // The waypoint must name the last event that was read. After damage, it may name a later one.
         if (waypoint.compareKey(last) != 0 && !(hole && waypoint.compareKey(last) > 0)) {
             String what = " stands behind " + id(waypoint.key()) + "; what was read ends at " + id(last);
             reportHere(Kind.COUNT, number, last, who + what);
@@ -397,20 +421,26 @@ public final class CheckRules {
         int expected = waypoint.fileBefore();
         long lost = Math.max(0, waypoint.eventsBefore() - events);
         String lostEvents = lost + " events behind " + id(last) + ", up to " + id(waypoint.key());
+        // `continues` is true if the waypoint names the previous file as its predecessor. `isShort` is true if it also
+        // counts more events than that file had.
         boolean continues = expected == before;
         boolean isShort = continues && waypoint.compareKey(last) >= 0 && lost > 0;
         if (before == RollFiles.NONE) {
             oldest(waypoint, expected);
         } else if (!continues && expected < pruned.cycle) {
+            // The predecessor was pruned, so the two files needn't fit together.
             beforeDoubted = false;
         } else if (!continues && expected != RollFiles.NONE && !there.contains(expected)) {
+            // The predecessor is missing, or unusable.
             report(Kind.MISSING, expected, last, missing(expected) + ": " + lostEvents);
         } else if (continues && waypoint.compareKey(last) == 0 && !isMiscounted(waypoint)) {
+            // The usual case: the same file, the same last event, and the same count.
             beforeDoubted = false;
         } else if (isShort && damagedSinceWaypoint > 0) {
             // The damage is already reported, and explains the missing events.
             return;
         } else if (beforeDoubted) {
+            // The previous file fits neither of its neighbours, so it is the wrong one.
             beforeDoubted = false;
             String what = " either: it is another stream's, another generation's or an old copy";
             report(Kind.SWAPPED, beforeName, Position.ZERO, "isn't continued by " + name(file.cycle()) + what);
@@ -418,6 +448,7 @@ public final class CheckRules {
             String says = ", as " + name(file.cycle()) + " says";
             report(Kind.MISSING, beforeName, last, "lacks its end: " + lostEvents + says);
         } else {
+            // The two files don't fit together, and either may be wrong. The next file will show which.
             beforeDoubted = true;
             String what = ": it is written behind " + waypoint.eventsBefore() + " events, the last one "
                     + id(waypoint.key()) + "; there are " + events + " up to " + id(last);

@@ -20,9 +20,12 @@ final class CheckedOrdinals {
 
     /** All ordinals up to this one are accounted for. */
     private long through;
-    /** Nothing is certain up to this ordinal, because of damage before it. */
+    /**
+     * Ordinals up to this one may have been counted only because damage explained their absence. So if one of them
+     * comes after all, it isn't a duplicate.
+     */
     private long doubtThrough;
-    /** Everything that arrived up to this ordinal must be there when a slice ends. */
+    /** All ordinals up to this one should have come by now. Those above {@link #through} are missing. */
     private long arrived;
     /** Runs of ordinals accounted for above {@link #through}: first to last. */
     private final TreeMap<Long, Long> above = new TreeMap<>();
@@ -35,6 +38,9 @@ final class CheckedOrdinals {
             return false;
         }
         account(ordinal, ordinal);
+        // If the entry id lies above the id, the window has sorted this event before others that arrived earlier. For
+        // example, ordinal 9 arrives at second 20 with an id of second 15. Ordinal 8 may still come with any id up to
+        // second 20. So 9 only counts as arrived once the ids have passed that second.
         if (entry.isAfter(id)) {
             ahead.merge(entry.ms() / BUCKET_MS * BUCKET_MS + BUCKET_MS, ordinal, Math::max);
         } else {
@@ -64,6 +70,8 @@ final class CheckedOrdinals {
             through = last;
             return;
         }
+        // Merge the range with the runs that it touches, on both sides. If the result touches `through`, it extends
+        // that.
         long from = first;
         long to = last;
         Map.Entry<Long, Long> before = above.floorEntry(from);

@@ -91,6 +91,8 @@ public final class QuickCheck {
         Result from = before.continuesWith(cycles) ? before : Result.NONE;
         Map<String, String> wrong = new TreeMap<>();
         Result now = run(from, changed, cycles, verified, wrong);
+        // A file seems to be missing, but the archive has begun a newer file during the check. A pruning may then have
+        // removed the file that was the newest. Report nothing, and let the next check start over.
         if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != verified.cycle()) {
             // The newest file is another by now, so a pruning may have removed the one that we miss.
             return Result.NONE;
@@ -147,10 +149,11 @@ public final class QuickCheck {
             }
         }
         int newest = cycles.length == 0 ? RollFiles.NONE : cycles[cycles.length - 1];
-        // After a kill, the newest file isn't judged here, but it takes its room.
+        // After a kill, the newest file may lie beyond the verified end. It isn't judged, but its size counts.
         long unjudged = newest > verified.cycle() && read == unread.length && budget.take()
                 ? files.start(newest).bytes()
                 : 0;
+        // No later file names the verified end's file, so check for that one directly.
         if (verified.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, verified.cycle()) < 0) {
             String held = ": it held events up to " + folder.idText(verified.last());
             wrong.putIfAbsent(name(verified.cycle()), gone(verified.cycle()) + held);
@@ -169,10 +172,16 @@ public final class QuickCheck {
                 DiskUse.ofFolder(ends + unjudged, (int) counted));
     }
 
-    /** @param before cycle of the usable file before this one, or {@link RollFiles#NONE} */
+    /**
+     * Reports the files that are missing before a file, unless they were pruned.
+     *
+     * @param before cycle of the usable file before this one, or {@link RollFiles#NONE}
+     */
     private void missingBetween(int before, CheckedFiles.Start start, Map<String, String> wrong) {
         int expected = start.before().fileBefore;
         String upTo = "events up to " + folder.idText(start.before().last);
+        // Before the oldest file, something is gone if its waypoint counts events. Before any other, something is gone
+        // if its waypoint names another predecessor than the file that we found.
         boolean isGone = before == RollFiles.NONE ? start.before().events > 0 : isOther(expected, before);
         if (!isGone || expected < Pruning.readMarker(folder.path()).cycle) {
             return;

@@ -97,6 +97,7 @@ final class RollFileScan implements AutoCloseable {
                 return breaks("the file ends at byte " + size);
             }
             int word = word(at);
+            // Both bits together are the library's end mark. The empty reason stands for that regular end.
             if (word == (NOT_COMPLETE | META_DATA)) {
                 return breaks("");
             }
@@ -108,6 +109,7 @@ final class RollFileScan implements AutoCloseable {
             if (at + 4 + length > size || (!meta && length > excerptBytesMax)) {
                 return breaks("its length can't be " + length);
             }
+            // Skip the library's own data: the header before the first excerpt, and the pages of the index.
             if (meta && (next == 0 || header.isPage(at))) {
                 at += 4 + length;
                 continue;
@@ -144,6 +146,8 @@ final class RollFileScan implements AutoCloseable {
     }
 
     private Found excerpt(int length) throws IOException {
+        // The index has an entry for this excerpt, so compare the two. If the index leads to a good excerpt further on,
+        // the chain of lengths has gone astray. Any other difference is a fault of the index.
         if (next % header.spacing() == 0 && next > 0) {
             long known = header.offsetOf(next);
             if (known > at && isGood(known)) {
@@ -155,6 +159,8 @@ final class RollFileScan implements AutoCloseable {
         }
         copy(at + 4, length, excerpt);
         boolean good = excerpt.check(length);
+        // A bad CRC may come from a damaged length. Step over the excerpt only if something plausible follows, or if it
+        // is a filler, which a repair or a sweep has left for a lost excerpt.
         if (!good && length != FrameRepair.FILLER_BYTES && !isFollowed(align(at + 4 + length))) {
             return breaks("its CRC is wrong, and nothing follows it");
         }
@@ -181,6 +187,8 @@ final class RollFileScan implements AutoCloseable {
                 return Found.DAMAGED;
             }
         }
+        // No index entry leads on, so the scan ends. The file is cut short if its header knows of a later excerpt. At
+        // an end mark, the header's offset must lie beyond the mark for that.
         cutShort = reason.isEmpty() ? header.lastOffset() > offset : header.lastOffset() >= offset;
         trouble = reason;
         return Found.END;

@@ -55,6 +55,8 @@ public final class AcknowledgedFile implements AutoCloseable {
             grow();
         }
         MappedByteBuffer first = blocks[0];
+        // `known`: the file was written by an earlier process. `exact`: that process ran since the machine's last boot,
+        // so even its unsynced writes are still in the page cache.
         known = first.getLong(0) == FORMAT;
         exact = known && boot != 0 && first.getLong(Long.BYTES) == boot;
         long highest = known ? first.getLong(NEWEST_AT) : 0;
@@ -150,6 +152,7 @@ public final class AcknowledgedFile implements AutoCloseable {
 
     /** The slot of a stripe. Rarely blocks, because {@link #force} makes room ahead. */
     public synchronized Slot slot(StripeId stripe) {
+        // A slot's key is the generation's number plus the stripe's index.
         long key = stripe.stream().generation().number() + stripe.index();
         Integer known = slots.get(key);
         if (known != null) {
@@ -213,6 +216,7 @@ public final class AcknowledgedFile implements AutoCloseable {
         public void free() {
             synchronized (AcknowledgedFile.this) {
                 if (slots.remove(key) != null) {
+                    // Keep the stripe's newest entry in slot 0, so that newest() still covers the deleted stream.
                     reached(block.getLong(entryAt));
                     certain(true);
                     block.putLong(ordinalAt, 0);
@@ -228,6 +232,7 @@ public final class AcknowledgedFile implements AutoCloseable {
     public void force() {
         MappedByteBuffer[] all;
         synchronized (this) {
+            // Grow once the first free slot lies in the second half of the last block.
             if (taken.nextClearBit(0) > (blocks.length - 1) * SLOTS + SLOTS / 2) {
                 grow();
             }

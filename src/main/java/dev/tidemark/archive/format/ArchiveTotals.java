@@ -32,7 +32,7 @@ public final class ArchiveTotals {
     public long earlierBytes;
     /** Cycle of the previous file, or {@link RollFiles#NONE}. */
     public int fileBefore = RollFiles.NONE;
-    /** Distance from the last waypoint, see {@link Excerpt#span}. */
+    /** Number of events since the last waypoint. An excerpt without events counts as one. */
     public long sinceWaypoint;
 
     /** The range of the archive that must be read to restore the requests of producers. */
@@ -147,6 +147,8 @@ public final class ArchiveTotals {
     }
 
     private void events(Excerpt excerpt, Block block) {
+        // If the block's events have one stripe, consecutive ordinals and no producers, its header has all that is
+        // needed. Count the last event, and add the others, without decompressing.
         if (block.isOneRun() && !block.hasExtras()) {
             event(block.last(), block.stripe(), block.firstOrdinal() + block.count() - 1);
             events += block.count() - 1;

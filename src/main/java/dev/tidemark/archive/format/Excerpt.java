@@ -273,6 +273,8 @@ public final class Excerpt {
      * assumed to be present.
      */
     public Map<Integer, StripeCount> stripesBefore() {
+        // After the fixed fields come 12 bytes for each stripe (its number and last ordinal), the producers' bounds,
+        // and then the counts of each stripe. An old waypoint ends before the counts.
         int stripes = intAt(bytes, ExcerptCodec.WAYPOINT_BYTES - 4);
         int countsAt = ExcerptCodec.WAYPOINT_BYTES + 12 * stripes + ExcerptCodec.BOUNDS_BYTES;
         boolean counted = length >= countsAt + ExcerptCodec.COUNT_BYTES * stripes;

@@ -38,6 +38,8 @@ public final class ProducerBounds {
 
     /** Counts a part of a checkpoint. After the last part, nothing before the checkpoint is needed. */
     public void part(int number, int of, Position key) {
+        // Part 0 begins a checkpoint, and each further part must be the next in order. Otherwise a crash has cut the
+        // checkpoint short, and the count starts over.
         parts = number == 0 ? 1 : number == parts ? parts + 1 : 0;
         if (parts == of) {
             set(key, key);

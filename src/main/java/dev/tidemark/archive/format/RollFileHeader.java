@@ -149,6 +149,7 @@ public final class RollFileHeader {
         int page = PAGES_AT + 8 * PAGES_MAX;
         ByteBuffer image = ByteBuffer.allocate(FIRST_EXCERPT_AT).order(ByteOrder.nativeOrder());
         image.put(KNOWN).put(SPACING_AT, FOR_BLOCKS);
+        // The header has the last excerpt twice: as an offset, and as that offset (high 32 bits) with its number.
         image.putLong(WRITE_POSITION_AT, lastAt).putLong(WRITE_POSITION_AT + 8, lastAt << 32 | last);
         image.putLong(LAST_INDEX_AT, (long) slots * SPACING_OF_BLOCKS);
         image.put(FIRST_LEVEL_HEAD).putLong(PAGES_MAX).putLong(1).putLong(page);
@@ -235,6 +236,8 @@ public final class RollFileHeader {
      * True if header and index name this excerpt as the file's last one, and the library can append with that index.
      */
     public boolean endsWith(long number, long offset) throws IOException {
+        // `indexed` is the last excerpt that should have an index entry. The header stores the number at which the next
+        // entry is due.
         long indexed = number - number % spacing;
         return lastOffset() == offset
                 && start.limit() >= LAST_INDEX_END
@@ -297,6 +300,7 @@ public final class RollFileHeader {
             return NO_OFFSETS;
         }
         if (offsetsPage != page) {
+            // The offsets follow the page's name, padding up to a multiple of 8, and 16 bytes for capacity and count.
             offsets = read((pages[page] + PAGE_NAME_BYTES + 7 & ~7L) + 16, 8 * PAGE_ENTRIES);
             offsetsPage = page;
         }

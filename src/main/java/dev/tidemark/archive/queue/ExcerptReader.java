@@ -75,8 +75,8 @@ public abstract class ExcerptReader {
     public long jump(int cycle, long number, long count) {
         long step = INDEX_SPACING;
         long at = (number / INDEX_SPACING + 1) * INDEX_SPACING;
-        // A file for blocks has index entries in between. In other files, these excerpts are found only if the damage
-        // isn't in the way.
+        // First try the multiples of 16 up to the next multiple of 256. A file for blocks has index entries there. In
+        // other files, these excerpts are found only if the damage isn't in the way.
         int fine = RollFileHeader.SPACING_OF_BLOCKS;
         for (long near = (number / fine + 1) * fine; near < Math.min(at, count); near += fine) {
             long good = goodFrom(cycle, near, Math.min(near + fine, count));
@@ -84,6 +84,8 @@ public abstract class ExcerptReader {
                 return good;
             }
         }
+        // Then try the multiples of 256. After 16 failures the step doubles each time, so that a huge hole costs few
+        // reads.
         for (int i = 0; i < JUMPS_MAX && at < count; i++) {
             long good = goodFrom(cycle, at, Math.min(at + INDEX_SPACING, count));
             if (good >= 0) {
@@ -118,6 +120,8 @@ public abstract class ExcerptReader {
     public long back(int cycle, long end, long distance) {
         long left = distance;
         long high = end;
+        // Excerpts can only be read forward. So go back in groups of growing size, read each group's spans, and
+        // subtract them from the newest down.
         for (int group = RollFileHeader.SPACING_OF_BLOCKS; high > 0; group = Math.min(2 * group, GROUP_MAX)) {
             long low = (high - 1) / group * group;
             int[] spans = new int[(int) (high - low)];

@@ -29,7 +29,8 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         }
     }
 
-    // The word before each document of the library has its length, and these bits.
+    // The library writes a 4-byte word before each excerpt and each page of its index. The word has the length, and for
+    // a page also the bit META_DATA. END_OF_FILE is the word after the last excerpt of a finished file.
     private static final int META_DATA = 0x4000_0000;
     private static final int END_OF_FILE = 0xc000_0000;
 
@@ -40,14 +41,20 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
     private final ArchiveFolder folder;
     private final ArchiveTotals newest;
     private final int excerptBytesMax;
+
+    /** A buffer with the file's bytes from the offset {@link #windowAt} on. */
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES).order(ByteOrder.nativeOrder());
+
     private long windowAt;
 
     private int cycle = RollFiles.NONE;
     private @Nullable FileChannel channel;
     private @Nullable RollFileHeader header;
 
-    /** The number of the excerpt that follows {@link #at}. */
+    /**
+     * The reader's place in the file: {@link #at} is a byte offset, and the first excerpt at or after that offset has
+     * this number.
+     */
     private long next;
 
     private long at;
@@ -92,6 +99,8 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         try {
             RollFileHeader index = enter(inCycle);
             long last = index.lastKnown();
+            // Go to the last excerpt in the index, and walk on. The file must end before the next index entry would be
+            // due.
             expect(walkTo(index, last) && !walkOn(index, last + index.spacing()));
             return next;
         } catch (IOException e) {
@@ -105,6 +114,7 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
      * @param through no excerpt may lie above this position
      */
     public static ArchiveTotals wholeFile(ArchiveFolder folder, int cycle, Position through, int excerptBytesMax) {
+        // The end isn't known yet, so the reader gets a bound that lets it read everything.
         ArchiveTotals bound = new ArchiveTotals();
         bound.cycle = cycle;
         bound.count = Long.MAX_VALUE;
@@ -119,6 +129,8 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
                         && reader.excerpt.compareKey(through) <= 0);
                 found.read(reader.excerpt, reader.end);
             } while (reader.at < lastOffset);
+            // Now that the end is known, check it against header and index. A file with only its waypoint is left to
+            // recovery.
             bound.count = found.count;
             bound.last = found.last;
             expect(found.count > 1 && reader.verifiedEnd() == found.end);
@@ -138,6 +150,7 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
             RollFileHeader index = enter(newest.cycle);
             expect(index.endsWith(next, at));
             long after = aligned(end);
+            // Only zeros may follow the last excerpt, or the index page after it.
             expect(word(index.isPage(after) ? afterPage(after) : after) == 0);
             return end;
         } catch (IOException e) {
@@ -163,9 +176,10 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
         return Objects.requireNonNull(header);
     }
 
-    /** False if an older file ends before that excerpt. */
+    /** Moves {@link #at} to an excerpt. False if an older file ends before that excerpt. */
     private boolean walkTo(RollFileHeader index, long wanted) throws IOException {
         long indexed = wanted - wanted % index.spacing();
+        // Jump to the nearest index entry before the excerpt, unless walking on from here is as short.
         if (next > wanted || next < indexed - 1) {
             next = indexed;
             at = indexed == 0 ? 0 : index.offsetOf(indexed);
@@ -184,6 +198,7 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
             if (word == END_OF_FILE && cycle != newest.cycle) {
                 return false;
             }
+            // Skip the library's own data: the header before the first excerpt, and the pages of the index.
             if (word > META_DATA && (next == 0 || index.isPage(at))) {
                 at = afterPage(at);
                 continue;

@@ -69,15 +69,19 @@ public final class FileHeads {
     /** True if a file whose waypoint has no generation continues the previous file, or is continued by the next. */
     private boolean fits(int cycle, Position lastBefore, int fileBefore, RollFileReader reader) {
         Position before = fileBefore == RollFiles.NONE ? null : last(fileBefore, reader);
+        // The file passes if the previous one ends with the event that our waypoint names, or can't be read.
         if (before == null || before.equals(lastBefore)) {
             return true;
         }
+        // The two disagree, and either may be the foreign one. Let the next file decide: its waypoint must name our
+        // last event.
         for (int next : folder.cycles()) {
             if (next > cycle) {
                 return !isWaypointFirst(next, reader) || reader.excerpt().key().equals(last(cycle, reader));
             }
         }
-        // The file before may have lost its end, but nothing can have been added to it.
+        // There is no next file. The previous file may have lost its end, which would explain an earlier last event. A
+        // later one can't be explained, because nothing is appended to an older file.
         return before.isBefore(lastBefore);
     }
 

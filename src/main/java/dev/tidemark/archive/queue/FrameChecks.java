@@ -24,10 +24,14 @@ final class FrameChecks {
     /** The result of {@link #excerptsOfLong} if the header or the last excerpt is damaged. */
     static final long UNCLEAR = Long.MAX_VALUE;
 
+    /** Number of excerpts from one entry of a long file's index to the next. Such a run is called a group here. */
     private static final int GROUP = RollFileHeader.SPACING_OF_BLOCKS;
 
     private final ArchiveFolder folder;
-    /** By cycle: a read below this number needs a repair first. 0 once that has run. */
+    /**
+     * For each file, the result of {@link #excerptsOfLong} at its first use. It becomes {@link #NOT_LONG} once a repair
+     * has run, so that the file needs no further one in advance.
+     */
     private final Map<Integer, Long> uncheckedBelow = new ConcurrentHashMap<>();
     /** The groups of excerpts for which a failed read has already caused a repair. */
     private final Set<ExcerptAddress> tried = ConcurrentHashMap.newKeySet();
@@ -58,6 +62,8 @@ final class FrameChecks {
             return false;
         }
         long excerpts = excerptsOfLong(folder, cycle);
+        // Repair once for each group of excerpts, so that damage which can't be repaired doesn't cause a scan at every
+        // read. With a damaged header, all groups count as one. A read beyond the last excerpt is no failure.
         ExcerptAddress group = new ExcerptAddress(cycle, excerpts == UNCLEAR ? -1 : number / GROUP);
         return number < excerpts && tried.add(group) && repair(cycle);
     }
@@ -79,19 +85,22 @@ final class FrameChecks {
         Path path = folder.file(cycle);
         try (FileChannel file = FileChannel.open(path)) {
             RollFileHeader header = new RollFileHeader(file);
+            // The file is larger than any long file can be.
             if (header.count() > 0 && header.lastOffset() > FrameRepair.FILE_BYTES_MAX) {
                 return NOT_LONG;
             }
             if (header.count() == 0 || header.verdict() != RollFileHeader.Verdict.GOOD) {
                 return UNCLEAR;
             }
+            // Read the time of the last excerpt's key. If that lies after the file's first day, the file is long.
             ByteBuffer key = ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
             file.read(key, header.lastOffset() + Integer.BYTES + ExcerptCodec.KEY_AT);
             long lastMs = key.getLong(0);
             if (lastMs >= folder.files().startMs(cycle + 1)) {
                 return header.count();
             }
-            // A file's first waypoint has the key of the day before.
+            // A key within the file's own day means a daily file. An earlier key is right only if the file has nothing
+            // but its first waypoint, whose key is the event before the file. Otherwise the key is damaged.
             return lastMs >= folder.files().startMs(cycle) || header.count() == 1 ? NOT_LONG : UNCLEAR;
         } catch (IOException e) {
             // The read itself reports that.

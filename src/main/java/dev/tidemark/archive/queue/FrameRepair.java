@@ -51,7 +51,10 @@ public final class FrameRepair {
     private final Map<Integer, Integer> indexed = new HashMap<>();
     /** Number of excerpts by the header; 0 if that is damaged. */
     private final long count;
-    /** No search goes beyond this offset. */
+    /**
+     * The offset of the last excerpt by the header, or the file's size if the header is damaged. No search goes
+     * further.
+     */
     private final int lastOffset;
 
     /** The offset of each excerpt so far, including the lost ones. */
@@ -59,6 +62,7 @@ public final class FrameRepair {
     /** The words that must change, by offset. */
     private final Map<Integer, Integer> changes = new TreeMap<>();
 
+    // The key of the last good excerpt, below which no later one may lie, and the id of the last good event.
     private Position lastKey = Position.ZERO;
     private Position lastEvent = Position.ZERO;
 
@@ -68,6 +72,8 @@ public final class FrameRepair {
         RollFileHeader header = new RollFileHeader(file);
         count = header.count();
         lastOffset = (int) (count == 0 ? size : Math.min(size, header.lastOffset()));
+        // Collect the excerpt numbers that the index and the header still know. After a hole, they show how many
+        // excerpts the hole had.
         for (int number = 0; number < count && RollFileHeader.fitsOnePage(number + 1L); number += header.spacing()) {
             indexed.put((int) header.offsetOf(number), number);
         }
@@ -84,6 +90,7 @@ public final class FrameRepair {
                 return false;
             }
             FrameRepair repair = new FrameRepair(file);
+            // Only the scan shows if the file is long. Other files are never changed.
             return repair.scan() && rule.isLong(cycle, repair.lastEvent) && repair.write();
         }
     }
@@ -102,6 +109,7 @@ public final class FrameRepair {
             Position key = excerpt.key();
             boolean hasEvents = excerpt.hasEvents();
             int length = excerpt.length();
+            // Damaged bytes lie between `at` and the good excerpt. Its number shows how many excerpts they held.
             if (next > at) {
                 lost(at, next, numberOf(next) - offsets.size());
             }
@@ -110,6 +118,7 @@ public final class FrameRepair {
             lastEvent = hasEvents ? key : lastEvent;
             at = after(next, length);
         }
+        // The header counts more excerpts than were found, so the file's last ones are damaged.
         if (at <= lastOffset && count > offsets.size()) {
             lost(at, endOfData(at), count - offsets.size());
         }
@@ -124,6 +133,8 @@ public final class FrameRepair {
         if (isGood(at)) {
             return at;
         }
+        // The excerpt at `at` is damaged. Trust its frame if that leads to a good excerpt, or if the header names this
+        // excerpt as the last one. Otherwise search at every multiple of 4.
         int framed = framedEnd(at);
         if (framed > 0 && (isGood(framed) || (at == lastOffset && count > 0))) {
             return isGood(framed) ? framed : -1;
@@ -146,7 +157,8 @@ public final class FrameRepair {
             return false;
         }
         int length = bytes.getInt(start + ExcerptCodec.LENGTH_AT);
-        // An excerpt begins with its version and its kind, which are small numbers, and its fourth byte is 0.
+        // A cheap test before the CRC. An excerpt's first four bytes are its version (1 to 3), its kind (below 8), its
+        // flags, and a 0. The mask has the bits that must be clear for that.
         boolean mayBegin = bytes.get(start) != 0 && (bytes.getInt(start) & 0xff00_f8fc) == 0;
         if (!mayBegin || length < ExcerptCodec.HEAD_BYTES || length > size || !has(start + length)) {
             return false;
@@ -175,6 +187,7 @@ public final class FrameRepair {
      * @param excerpts 0 or less if the number isn't known
      */
     private void lost(int from, int to, long excerpts) throws IOException {
+        // Follow the existing frames. They stay if they lead exactly to the range's end, in the right number of steps.
         List<Integer> framed = new ArrayList<>();
         int end = from;
         for (; end > 0 && end < to; end = framedEnd(end)) {
@@ -184,6 +197,7 @@ public final class FrameRepair {
             offsets.addAll(framed);
             return;
         }
+        // Otherwise give each lost excerpt but the last a tiny frame, as far as there is room. The last takes the rest.
         int at = from;
         for (long left = excerpts; left > 1 && after(after(at, FILLER_BYTES), FILLER_BYTES) <= to; left--) {
             frame(at, FILLER_BYTES, false);
@@ -194,6 +208,8 @@ public final class FrameRepair {
 
     /** The end of the damaged excerpts that follow the last good one. Only zeros and the library's end mark come after it. */
     private int endOfData(int from) throws IOException {
+        // Start after the last excerpt that the header names, and move the end past every later word with data. The
+        // library's end mark isn't data if only a zero follows it.
         int end = Math.max(framedEnd(lastOffset), after(Math.max(from, lastOffset), FILLER_BYTES));
         for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
             int word = bytes.getInt(at);
@@ -207,12 +223,13 @@ public final class FrameRepair {
     /** Adds an excerpt at an offset, and plans to rewrite its frame if that is wrong. */
     private void frame(int offset, int length, boolean isGood) throws IOException {
         offsets.add(offset);
+        // The frame is wrong if it doesn't lead to the next one. For a good excerpt, it must also cover all its bytes.
         if (framedEnd(offset) != after(offset, length) || (isGood && bytes.getInt(offset) < length)) {
             changes.put(offset, length);
         }
     }
 
-    /** The offset to which the frame at {@code place} leads; -1 if its length is impossible. */
+    /** The offset to which the frame at {@code offset} leads; -1 if its length is impossible. */
     private int framedEnd(int offset) throws IOException {
         int length = has(offset + FRAME_BYTES) ? bytes.getInt(offset) : 0;
         return length > 0 && length <= size - offset ? after(offset, length) : -1;
@@ -239,6 +256,7 @@ public final class FrameRepair {
         return end <= bytes.limit();
     }
 
+    /** Builds header and index from the offsets found, and writes all words that differ. True if there was one. */
     private boolean write() throws IOException {
         ByteBuffer header = RollFileHeader.image(offsets).order(ByteOrder.LITTLE_ENDIAN);
         for (int at = 0; at < header.limit(); at += Integer.BYTES) {

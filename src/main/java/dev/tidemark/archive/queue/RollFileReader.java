@@ -66,12 +66,16 @@ public final class RollFileReader extends ExcerptReader {
         }
         boolean moves = tailer != null && next != index;
         Found found = tryRead(cycle, index);
+        // The read may have failed only because of the tailer's old position. A used tailer reaches a nearby excerpt by
+        // scanning from there, and may run into damage. A new one uses the file's index, so try that.
         if (found == Found.NOTHING && moves) {
             // A used tailer scans to a nearby excerpt from where it was, maybe into damage. A new one uses the file's
             // index.
             close();
             found = tryRead(cycle, index);
         }
+        // In a long file, a failed read may come from a damaged length or index. afterFailure() repairs those, and
+        // returns true if the read is worth repeating.
         if ((found != Found.EXCERPT || isMisframed()) && frames.afterFailure(cycle, number)) {
             close();
             found = tryRead(cycle, index);
@@ -218,6 +222,8 @@ public final class RollFileReader extends ExcerptReader {
         if (t instanceof VirtualMachineError error && !(t instanceof InternalError)) {
             throw error;
         }
+        // Check that the file can be opened at all. If it can, or if it is gone, the failure counts as damage. Any
+        // other error, such as a lack of permissions or file descriptors, is thrown.
         try (FileChannel probe = FileChannel.open(folder.file(cycle), StandardOpenOption.READ)) {
             if (probe.size() < 0) {
                 throw new IOException("no size");

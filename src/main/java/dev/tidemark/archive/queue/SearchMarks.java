@@ -42,6 +42,7 @@ public final class SearchMarks {
 
     /** True if searches in a file of {@code count} excerpts often pass {@code number}. */
     public static boolean isMark(long number, long count) {
+        // The marks are the multiples of a power of two, chosen so that a file has at most PARTS_MAX of them.
         long part = Math.max(PART_MIN, Long.highestOneBit(count) / (PARTS_MAX / 2));
         return (number & (part - 1)) == 0;
     }

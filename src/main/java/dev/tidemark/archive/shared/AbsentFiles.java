@@ -26,6 +26,8 @@ final class AbsentFiles {
             Optional.ofNullable(CleanClose.read(folder)).ifPresent(end -> expected.add(end.cycle));
         }
         expected.removeAll(cycles(entries));
+        // Files below the markers of pruning were removed on purpose. The 0 also drops the -1 that cycles() returns for
+        // names other than those of roll files.
         return expected.tailSet(
                 Math.max(0, Math.max(Pruning.readMarker(entries).cycle, Pruning.readMarker(index).cycle)), true);
     }

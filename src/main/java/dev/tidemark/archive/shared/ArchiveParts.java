@@ -40,6 +40,8 @@ final class ArchiveParts {
     private final SharedQueue queue;
     private final Row row;
     private final StreamId id;
+
+    /** The last result of {@link #forReaders}. The reference is weak, so the cache never holds on to memory. */
     private volatile WeakReference<Cached> cached = new WeakReference<>(null);
 
     /**
@@ -74,18 +76,22 @@ final class ArchiveParts {
 
     // ---- loading
 
-    /** Reads the newest entry with events. If that entry is lost, the row records the loss. */
+    /**
+     * Reads the stream's newest entry with events. If that entry is unreadable, the row's end goes back to the last
+     * readable event.
+     */
     void checkEnd() {
+        // `before -> true` stops the loading after the newest readable part.
         var unused = load(this::folderEnd, before -> true, UnaryOperator.identity());
         queue.rows.mark(row, Mark.CHECKED);
     }
 
-    /** The excerpts that the folder lacks, for a move. */
+    /** All excerpts that the folder lacks, which a move copies there. */
     RecentPart.Loaded unmoved() {
         return load(this::folderEnd, before -> false, UnaryOperator.identity());
     }
 
-    /** The excerpts after some totals, for a new body. */
+    /** All excerpts after the totals {@code start}, for a new body. {@code use} configures how they are joined. */
     RecentPart.Loaded after(ArchiveTotals start, UnaryOperator<Splice> use) {
         return load(() -> start, before -> false, use);
     }
@@ -96,8 +102,13 @@ final class ArchiveParts {
     }
 
     /**
-     * Loads the recent part above {@code floor}; see {@link RecentPart#load}. If the newest events are unreadable, and
-     * the folder lacks them too, records the loss in the row and loads again.
+     * Loads the stream's body and pieces, newest first, and joins them into one archive in memory. If the newest events
+     * are unreadable, and the folder lacks them too, records the loss in the row and loads again.
+     *
+     * @param floor supplies the totals up to which no event is needed; usually the folder's end
+     * @param isEnough receives the totals before each part, and returns true if no older part is needed
+     * @param use configures the {@link Splice} that joins the parts
+     * @param excerpts reads an entry of the shared queue; returns null if the entry is unreadable
      */
     private RecentPart.Loaded load(
             Supplier<ArchiveTotals> floor,
@@ -110,23 +121,27 @@ final class ArchiveParts {
             if (!state.isAlive()) {
                 throw SharedQueue.deleted(id);
             }
-            // Read the folder's end after the row's state, because the base rises only to a position that the folder
-            // already has.
+            // Read the folder's end after the row's state. The base rises only to a position that the folder already
+            // has. So in this order, the folder always reaches the point where this state's recent part begins.
             RecentPart.Loaded loaded = recent.load(floor.get(), isEnough, excerpts, queue.log().outdated, use);
             boolean isShort = recent.summary().isBeyond(loaded.archive().totals());
             if (loaded.lacksParts() && !row.state().hasPartsOf(state)) {
-                // A compaction may have removed the entries.
+                // An entry is unreadable, but the row has changed meanwhile. A compaction may have replaced and removed
+                // that entry, which is no loss. Try again with the row's new state.
                 continue;
             }
             if (loaded.lacksEvents(recent.summary())) {
                 queue.hasLostEvents.set(true);
             }
+            // `left` becomes the end of everything readable. If the recent part ends too early (isShort), the folder
+            // may still have the missing events from a move, so take whichever of the two reaches further.
             ArchiveTotals left = loaded.archive().totals();
             ArchiveTotals inFolder = isShort ? folderEnd() : left;
             left = inFolder.lastOrdinal(0) > left.lastOrdinal(0) ? inFolder : left;
             if (!recent.summary().isBeyond(left)) {
                 return loaded;
             }
+            // The newest events are in neither place. Move the row's end back to `left`, and load that shorter state.
             queue.rows.lose(row, state, left);
         }
     }
@@ -139,6 +154,8 @@ final class ArchiveParts {
         Cached known = cached.get();
         RowState state = row.state();
         ArchiveTotals end = folderEnd();
+        // The cached result is valid if the stream still exists, its parts are the same, and the folder has neither
+        // grown nor moved its checkpoint of producers. The result must also reach back far enough.
         if (known != null
                 && row.state().isAlive()
                 && state.hasPartsOf(known.state)
@@ -153,24 +170,32 @@ final class ArchiveParts {
         return loaded;
     }
 
+    /** Loads at least those events of the recent part that lie above {@code after}. */
     private RecentPart.Loaded above(Position after) {
         return forReaders(before -> !before.last.isAfter(after));
     }
 
     // ---- pages
 
-    /** See {@link ArchiveReader#read}. */
+    /**
+     * Reads the oldest events with {@code after < id <= through}, as {@link ArchiveReader#read} does. A page comes
+     * either from the folder or from the recent part, never from both.
+     */
     ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position limit = Position.min(through, row.summary().last());
         ArchiveAppender folder = folder();
         Position from = after;
         while (true) {
+            // The folder has the events up to `split`, and the recent part has the later ones.
             Position split = folder == null ? Position.ZERO : folder.readableThrough();
             if (folder != null && from.isBefore(split)) {
                 ArchivePage page = folder.read(from, Position.min(limit, split), eventsMax, bytesMax, sieve);
+                // The page is full, or the range ends within the folder.
                 if (page.more() || !limit.isAfter(split)) {
                     return withLostEnd(page, after, through);
                 }
+                // The range goes on in the recent part. Return the folder's share, and report that more follows. If
+                // that share is empty, continue with the recent part at once.
                 if (page.events().count() > 0 || !page.gaps().isEmpty()) {
                     return new ArchivePage(page.events(), page.gaps(), true);
                 }
@@ -180,12 +205,13 @@ final class ArchiveParts {
             if (!recent.start().last.isAfter(from)) {
                 return withLostEnd(recent.archive().forward(from, limit, eventsMax, bytesMax, sieve), after, through);
             }
-            // Events were moved to the folder meanwhile.
+            // The recent part begins after `from`: a move has extended the folder since `split` was read. The events in
+            // between are in the folder now, so repeat.
             folder = folder();
         }
     }
 
-    /** See {@link ArchiveReader#readReverse}. */
+    /** Reads the newest events with {@code from <= id < before}, as {@link ArchiveReader#readReverse} does. */
     ArchivePage reverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Summary summary = row.summary();
         Position end = Position.min(before, summary.last().next());
@@ -198,23 +224,29 @@ final class ArchiveParts {
     private ArchivePage reverse(
             Summary summary, Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         ArchiveAppender folder = folder();
+        // The whole range lies in the folder.
         if (folder != null && !before.isAfter(folder.readableThrough().next())) {
             return folder.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
-        // The highest ordinal that the page can have; -1 until a part below `before` shows it. Older parts are loaded
-        // until they hold a full page below that ordinal.
+        // Load parts, newest first, until they reach below `from` or hold a full page. The page is counted in ordinals,
+        // backwards from top[0]. For a read from the stream's end, that is the last ordinal. Otherwise the ordinal at
+        // `before` is unknown, and top[0] is -1 at first. It then becomes the ordinal at the start of the part that
+        // contains `before`, which errs towards loading more. For example, with top[0] = 70 and a page of 20 events,
+        // loading stops at the first part that starts at or before ordinal 50.
         long[] top = {before.isAfter(summary.last()) ? summary.count().lastOrdinal() : -1};
         RecentPart.Loaded recent = forReaders(start -> {
             top[0] = top[0] < 0 && start.last.isBefore(before) ? start.lastOrdinal(0) : top[0];
             return start.last.isBefore(from) || top[0] - start.lastOrdinal(0) >= eventsMax;
         });
         Position start = recent.start().last;
+        // The loaded parts reach back to the start of the stream or of the range, so they can supply the whole page.
         if (start.equals(Position.ZERO) || start.isBefore(from)) {
             return recent.archive().reverse(before, from, eventsMax, bytesMax, sieve);
         }
         ArchivePage newer = recent.archive().reverse(before, start.next(), eventsMax, bytesMax, sieve);
         if (newer.events().count() > 0) {
-            // The next page has the gaps before the first event.
+            // Older events may exist, so the page reports that more follows. If the page has used up the loaded parts,
+            // drop the gaps before its first event. The next page covers that range, and would repeat them.
             Position first = newer.events().first();
             List<Gap> covered = newer.more()
                     ? newer.gaps()
@@ -223,12 +255,14 @@ final class ArchiveParts {
                             .toList();
             return new ArchivePage(newer.events(), covered, true);
         }
+        // The loaded parts have no event in the range. Continue below them, and keep the gaps that they had.
         ArchivePage older = reverse(summary, Position.min(before, start.next()), from, eventsMax, bytesMax, sieve);
         List<Gap> gaps = new ArrayList<>(older.gaps());
         gaps.addAll(newer.gaps());
         return new ArchivePage(older.events(), gaps, older.more());
     }
 
+    /** Adds the gap of {@link #lostEnd} to the last page of a forward read. */
     private ArchivePage withLostEnd(ArchivePage page, Position after, Position through) {
         List<Gap> lost = page.more() ? List.of() : lostEnd(after, through);
         return lost.isEmpty()
@@ -240,8 +274,9 @@ final class ArchiveParts {
     }
 
     /**
-     * The gap for lost newest entries, within a range. A reader may have seen W before the loss. Without this gap, it
-     * would conclude that the range had no events.
+     * The gap for the stream's newest entries if they were just found unreadable, limited to a range; otherwise empty.
+     * Such a loss moves the summary's end back, but a reader may have fixed its range by the earlier W. Without this
+     * gap, that reader would conclude that the rest of its range had no events.
      */
     private List<Gap> lostEnd(Position after, Position through) {
         RowState state = row.state();
@@ -256,29 +291,35 @@ final class ArchiveParts {
 
     // ---- other reads
 
-    /** See {@link ArchiveCopy.Source#readAfter}. */
+    /**
+     * Runs a read for a copy on the excerpts that have the next event above {@code after}: those of the folder, or else
+     * those of the recent part. Returns the value of {@code nothing} if there are no excerpts.
+     */
     <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
         if (folder() instanceof ArchiveCopy.Source files && after.isBefore(folderEnd().last)) {
             return files.read(nothing, read);
         }
         RecentPart.Loaded recent = forReaders(before -> false);
+        // If the recent part begins after `after`, a move has just extended the folder. Start over.
         return recent.start().last.isAfter(after)
                 ? readAfter(after, nothing, read)
                 : recent.archive().read(nothing, read);
     }
 
-    /** See {@link ArchiveAppender#producers}. */
+    /** The requests of producers up to W, by stripe: those of the last checkpoint, and those of all later events. */
     Map<Integer, List<StoredRequest>> producers() {
+        // The needed range begins at the last checkpoint, so load the parts back to there.
         Position from = row.summary().end().producersFrom();
         RecentPart.Loaded recent = forReaders(before -> before.last.isBefore(from));
         if (!recent.archive().totals().producers.from().isAfter(recent.start().last)) {
-            // The checkpoint is in the folder, or in a part that is lost.
+            // The loaded parts don't contain the start of that range. The checkpoint is in the folder, or in a part
+            // that is lost. Load all parts, so that the scan can begin in the folder and continue through them.
             recent = forReaders(before -> false);
         }
         return producers(recent, recent.archive().totals().producers);
     }
 
-    /** See {@link ArchiveCopy.Source#producers}. */
+    /** The requests of producers that the excerpts within {@code bounds} hold, by stripe. */
     Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
         return producers(forReaders(before -> false), bounds);
     }
@@ -290,6 +331,10 @@ final class ArchiveParts {
                 .found();
     }
 
+    /**
+     * Scans the share of {@code bounds} that lies in the folder, up to {@code split}. The caller continues the returned
+     * scan in the recent part.
+     */
     private ProducerScan producersInFolder(ProducerBounds bounds, Position split) {
         if (bounds.from().isAfter(split) || !(folder() instanceof ArchiveCopy.Source files)) {
             return new ProducerScan();
@@ -299,7 +344,7 @@ final class ArchiveParts {
         return files.readFew(ProducerScan::new, lease -> new ProducerScan().read(lease, older));
     }
 
-    /** See {@link ArchiveAppender#ordinalsAbove}. */
+    /** The ordinals that folder and recent part account for above a position. The map's only key is stripe 0. */
     Map<Integer, ArchivedOrdinals> ordinalsAbove(Position after) {
         RecentPart.Loaded recent = above(after);
         Map<Integer, ArchivedOrdinals> newer =
@@ -310,7 +355,10 @@ final class ArchiveParts {
         return older == null ? newer : Map.of(0, older.then(newer.getOrDefault(0, ArchivedOrdinals.NONE)));
     }
 
-    /** See {@link ArchiveAppender#entryOf}. */
+    /**
+     * The entry id of the event with this ordinal above {@code after}; {@link Position#ZERO} if neither the recent part
+     * nor the folder has that event.
+     */
     Position entryOf(long ordinal, Position after) {
         RecentPart.Loaded recent = above(after);
         Position entry = recent.archive().entryOf(ordinal, after);

@@ -66,6 +66,8 @@ record Change(
      * body was written meanwhile.
      */
     static Change ofJoin(Row row, byte[] excerpts, Summary.Parts joined) {
+        // The join fits only while the stream has the body and the outdated pieces that it had when they were read.
+        // Otherwise return null, which writes nothing.
         Function<@Nullable EntryHeader, @Nullable EntryHeader> unchanged = header -> {
             Summary.Parts now = header == null || header.kind() != EntryHeader.Kind.STREAM
                     ? null

@@ -29,12 +29,16 @@ import java.util.Map;
  *
  * <p>A {@link Row} is a stream's state in memory. The queue's <i>index</i> is a second archive that repeats the header
  * of each entry.
+ *
+ * <p>A <i>tombstone</i> is the entry of a deleted stream. A <i>step</i> is one call of {@link #step}, which does a
+ * bounded part of the work.
  */
 final class Compaction {
     static final int STEP_ROWS = 4_096;
-    /** The excerpts of one step may take the heap's size divided by this. */
+    /** One step loads at most about 1/64 of the heap in excerpts. */
     private static final int HEAP_PART = 64;
 
+    /** Limit for the excerpts that one step loads. */
     static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
     private enum State {
@@ -50,46 +54,62 @@ final class Compaction {
     /**
      * A stream to be written again.
      *
-     * @param order the sort key, chosen so that one step reads neighbouring entries
+     * @param order the sort key, chosen so that one step reads neighbouring entries; see {@link #choose}
      */
     private record Chosen(Row row, boolean hasPieces, long order) {}
 
     private final SharedQueue queue;
     private final SharedLog log;
-    /** The last entry number of the files that this compaction removes. */
+    /**
+     * The last entry number of the old files. Everything that is written during the compaction lies above it.
+     *
+     * <p>The old files are removed in <i>passes</i>, each of which goes through CHOOSING, COPYING and WAITING. A pass
+     * removes the entries above {@link #gone} up to {@link #leaving}, so {@code gone <= leaving <= cut}. Usually one
+     * pass removes all old files. If disk space is short, each pass removes only the oldest one.
+     */
     private final long cut;
 
     /**
-     * Damaged files that were put aside before this compaction. They may hold erased events, so they are removed with
-     * the last of the older files.
+     * Damaged files that were renamed before this compaction, so that they are kept but not read. They may hold erased
+     * events, so they are deleted with the last of the old files.
      */
     private final List<Path> aside;
 
     private State state = State.CHOOSING;
-    /** True once all older files are gone. */
+    /**
+     * True if the last pass has removed all of its files. Still false at the end if a file had to stay; the upkeep then
+     * begins another compaction.
+     */
     boolean isComplete;
-    /** The last entry number of the files to be removed next. */
+    /** The last entry number of the files that the current pass removes. */
     private long leaving;
 
-    /** The last entry number of the files that are already removed. */
+    /** The last entry number of the files that earlier passes have removed. */
     private long gone;
 
+    /** The streams that the current pass must write again, in the order in which it does that. */
     private List<Chosen> chosen = List.of();
 
     /** Number of the streams in {@link #chosen} that are written. */
     private int copied;
 
-    /** The last entry that this compaction has written to replace older files; 0 until the first copy is complete. */
+    /**
+     * The queue's last entry when the latest pass had written all its streams; 0 before that. The pass's old files may
+     * be removed once the index and the tier have reached this entry.
+     */
     long end;
 
-    /** The caller holds {@link SharedWriter#writing}. */
+    /** Begins a new file of the queue. The caller holds the writer's lock, {@link SharedWriter#writing}. */
     Compaction(SharedQueue queue) {
         this.queue = queue;
         log = queue.log();
         aside = log.aside();
         cut = log.roll();
-        // The newest file is never pruned, so write an empty entry to begin a newer one.
+        // roll() only skips the remaining entry numbers of the current file. The new file exists once an entry is
+        // written, and until then the current file couldn't be pruned, because the newest never is. So write an empty
+        // entry. first() writes it now, ahead of all waiting changes.
         queue.writer().first(List.of(Change.of(EntryHeader.of(EntryHeader.Kind.MARK))));
+        // Reset the counts that made this compaction due: the bytes written, and the time of the first removal.
         queue.rows.beginAnew();
     }
 
@@ -100,19 +120,23 @@ final class Compaction {
     /**
      * Does a bounded part of the work. After an exception, the next call repeats that part.
      *
-     * @param copiedToTier the last entry that the tier has; old files stay until it has their replacements
+     * @param copiedToTier the last entry that the tier has; old files stay until the tier has their replacements
+     * @param isRoomShort true if the disk is nearly full, so that the old files must be removed one by one
      * @return false if there is nothing to do now
      */
     boolean step(long copiedToTier, boolean isRoomShort) {
         switch (state) {
             case CHOOSING -> choose(isRoomShort ? oldestFileEnd() : cut);
             case COPYING -> {
+                // The disk has become nearly full during a pass over several files. Narrow the pass to the oldest file,
+                // so that its space is freed sooner.
                 if (isRoomShort && leaving > oldestFileEnd()) {
                     choose(oldestFileEnd());
                 }
                 copy();
             }
             case WAITING -> {
+                // Keep the old files until the new entries are in the index, from which a start reads, and in the tier.
                 if (log.indexed() < end || copiedToTier < end) {
                     return false;
                 }
@@ -147,14 +171,17 @@ final class Compaction {
     private void choose(long through) {
         leaving = through;
         List<Chosen> all = new ArrayList<>();
-        // A stream that is deleted meanwhile can't be missed, because its tombstone is a new entry.
+        // Tombstones need a new entry too. A stream that is deleted during this loop may be in neither collection when
+        // we look. That does no harm, because its tombstone is a new entry, above the cut.
         for (Collection<Row> rows : List.of(queue.rows.tombstones(), queue.rows.streams())) {
             for (Row row : rows) {
                 RowState now = row.state();
                 long oldest = now.oldestEntry();
                 if (oldest <= through) {
-                    // Each round writes its pieces in the order of generations, so sort by that. Bodies may lie
-                    // anywhere.
+                    // Choose an order in which a step reads neighbouring entries, which often share a compressed block.
+                    // The writer stores the pieces of one batch of folds in the order of their streams' generations. So
+                    // streams with pieces are sorted by generation. The other streams are sorted by the number of their
+                    // oldest entry, which is their body if they have one.
                     boolean hasPieces = now.hasPieces();
                     all.add(new Chosen(row, hasPieces, hasPieces ? row.generation : oldest));
                 }
@@ -166,27 +193,35 @@ final class Compaction {
         state = State.COPYING;
     }
 
+    /** Writes the next chosen streams again, as many as one step allows. Ends the COPYING state after the last. */
     private void copy() {
         Map<Row, RecentPart> some = new LinkedHashMap<>();
         int next = copied;
         for (long bytes = 0; next < chosen.size() && some.size() < STEP_ROWS && bytes < STEP_BYTES; next++) {
             Row row = chosen.get(next).row;
             RowState now = row.state();
+            // Skip a stream that no longer needs the old files, because it was rewritten or removed since choose().
             if (now.oldestEntry() <= leaving) {
                 RecentPart recent = now.recent(new Generation(row.generation));
                 some.put(row, recent);
-                // Bodies are only copied, and so gain nothing from large steps.
+                // A stream without pieces only has its body copied, which gains nothing from a large step. So its bytes
+                // count 8 times, and such steps load at most an eighth of STEP_BYTES.
                 bytes += recent.summary().parts().bytes() * (recent.pieces().length == 0 ? 8L : 1L);
             }
         }
+        // Read the entries of all these streams at once, in ascending order, so that neighbours share a read.
         Map<Long, byte[]> excerpts = log.excerpts(some.values().stream()
                 .flatMapToLong(recent -> Arrays.stream(recent.entries()))
                 .sorted()
                 .toArray());
         List<Change> changes = new ArrayList<>();
         some.forEach((row, recent) -> changes.add(again(row, recent, excerpts)));
+        // Write and fsync the changes now, ahead of the folds that wait.
         queue.writer().first(changes);
-        // A loss at the end of a stream may have kept its join from being written.
+        // A change may have written nothing. For example, again() finds all of a stream's entries unreadable, and the
+        // row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the
+        // stream's newest header is still in an old file. In that case `copied` stays, and the next step tries these
+        // streams again.
         boolean isStepDone = some.keySet().stream().allMatch(row -> row.state().oldestEntry() > leaving);
         copied = isStepDone ? next : copied;
         if (copied == chosen.size()) {
@@ -197,18 +232,24 @@ final class Compaction {
     }
 
     /**
-     * The change that writes a stream into the new file: its header alone, its unchanged body, or a new body with its
-     * pieces.
+     * The change that writes a stream into the new file.
+     *
+     * @param excerpts the content of the stream's entries, by entry number; unreadable entries are absent
      */
     private Change again(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
         Summary summary = recent.summary();
+        // The queue has no events of this stream, so repeating its header is enough.
         if (summary.parts().newest() == 0) {
             return Change.of(row.name, row.generation, header -> header);
         }
+        // A body without pieces is copied as it is, if it is readable and begins with a waypoint of this stream.
         byte[] body = recent.pieces().length == 0 ? excerpts.get(summary.parts().body()) : null;
         if (body != null && Splice.before(recent.generation(), body) != null) {
             return Change.ofJoin(row, body, summary.parts());
         }
+        // Otherwise join all parts into a new body. `before -> false` means that loading never stops early.
+        // log.outdated supplies the older parts that an unreadable body had replaced. packing() compresses small blocks
+        // together, and drops all checkpoints of producers but the newest.
         RecentPart.Loaded loaded = recent.load(
                 summary.start(),
                 before -> false,
@@ -219,6 +260,8 @@ final class Compaction {
         if (loaded.lacksEvents(summary)) {
             queue.hasLostEvents.set(true);
         }
+        // The summary counts more than could be read, so the stream's newest entries are lost. That doesn't matter for
+        // a stream that has become direct, because its folder has all events.
         if (summary.isBeyond(joined.totals()) && row.isYoung()) {
             checkEnd(row);
         }

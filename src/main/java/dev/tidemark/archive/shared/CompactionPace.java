@@ -32,6 +32,9 @@ final class CompactionPace {
 
     /** @param liveBytes bytes that a compaction would copy now */
     long waitMs(long liveBytes) {
+        // longestMs is the longest wait that still leaves time for a slow compaction. It applies only while the queue
+        // is less than twice as large as at the last compaction. For example, with a promise of 60 minutes and a last
+        // compaction of 1 minute, the wait is 46 minutes. Without such a measurement it is 15 minutes.
         long longestMs = Math.min(WAIT_MS_MAX, promisedMs - SPARE_MS) - SLOWER * tookMs;
         return Math.max(promisedMs / 4, liveBytes < LARGER * copiedBytes ? longestMs : 0);
     }

@@ -44,6 +44,8 @@ public final class FolderReconciler {
         List<StreamRecord> streams = new ArrayList<>();
         List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
         Consumer<StreamRecord> take = folder -> {
+            // `counts` is the record that stands for this folder; null for the queue's own folders and for young
+            // streams.
             StreamRecord counts = folder.id().name().isShared() ? null : reconcile(folder);
             if (counts != null) {
                 (counts.deleted() ? unfinished : streams).add(counts);
@@ -56,6 +58,8 @@ public final class FolderReconciler {
         for (StreamRecord completed : addMissingRecords(found)) {
             // A folder that only lacked its record may have more than the row.
             if (bad.removeIf(one -> isFolderOf(completed.id(), one))) {
+                // This folder was listed as bad only because it lacked its record, which is written now. It may have
+                // more events than the row, so reconcile it like the others.
                 take.accept(completed);
             }
         }
@@ -79,6 +83,8 @@ public final class FolderReconciler {
         }
         EntryHeader header = row.header();
         StreamRecord young = queue.rows.record(header);
+        // Folder and row belong to two generations of the same name. The one that was created later stays, and the
+        // other counts as deleted. amend() changes the row in memory only.
         if (!young.id().equals(folder.id())) {
             if (young.createdMs() > folder.createdMs()) {
                 return folder.tombstone();
@@ -86,6 +92,7 @@ public final class FolderReconciler {
             queue.rows.amend(row, header.tombstone());
             return folder;
         }
+        // The same stream has two records. The higher revision counts, and replaces the other one.
         StreamRecord newer = folder.revision() > young.revision() ? folder : young;
         if (folder.revision() < young.revision()) {
             attempt(young, () -> queue.folders.put(young));
@@ -105,22 +112,27 @@ public final class FolderReconciler {
         Summary summary = row.summary();
         Base base = summary.base();
         ArchiveAppender folder = queue.folders.of(record);
-        // The usual case: the row knows the stream's end, so the stream stays young.
+        // The usual case: the row has a base, no fold has gone to the folder since, and the folder isn't known to be
+        // ahead. Then the row knows the stream's end, and the stream stays young.
         if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
             return;
         }
         folder.open();
         attempt(record, () -> new MoveRepair(queue, row, folder).run());
-        // The stream becomes direct. If the row has events that the folder lacks, they are copied there first.
+        // In all other cases the stream becomes direct. The three branches differ in what the folder still needs.
         if (!summary.isBeyond(folder.totals())) {
-            // If the entry that records this can't be written, the stream may stay young: its row is right until the
-            // folder grows.
+            // The folder has all events. recordDirect() writes an entry that says so. If that write fails, the stream
+            // may stay young, because its row is right until the folder grows. But a folder that is ahead already
+            // forces the change.
             if (attempt(record, () -> queue.moves.recordDirect(row)) || isAhead(folder.totals(), summary)) {
                 queue.moves.becomeDirect(row);
             }
         } else if (base != null) {
+            // The folder is the one that the base refers to, but lacks the newest events. Append them.
             attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
         } else {
+            // The row has no base, so the folder is left from an interrupted first move, and the queue has all events.
+            // Write the folder anew, unless it has everything that is still readable.
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             SmallArchive all =
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
@@ -146,7 +158,8 @@ public final class FolderReconciler {
     }
 
     private static boolean isAhead(ArchiveTotals folder, Summary summary) {
-        // The tier may have events that the row counts as lost.
+        // Compare the ids as well as the ordinals. A folder from the tier may have events whose ordinals the row counts
+        // as lost.
         return folder.lastOrdinal(0) > summary.count().lastOrdinal() || folder.last.isAfter(summary.last());
     }
 

@@ -25,7 +25,8 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     void run() {
         Summary summary = row.summary();
         Position end = folder.verify();
-        // A folder that was restored from the tier has only its newest files.
+        // Check the range that both the folder and the recent part have: from the base to the lower of their ends. A
+        // folder that was restored from the tier has only its newest files, so also skip its pruned range.
         Position from = folder.removed().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                 .map(Gap::to)
@@ -36,17 +37,20 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
         }
         ArchiveParts parts = new ArchiveParts(queue, row, row.id());
         RecentPart.Loaded recent = parts.after(summary.start(), UnaryOperator.identity());
+        // Only a complete recent part can serve as the good copy.
         if (recent.lacksParts() || !summary.isCertain()) {
             return;
         }
         Chunk events = recent.archive()
                 .forward(from, through, Integer.MAX_VALUE, SharedQueue.BYTES_CEILING, null)
                 .events();
+        // First try to fill the holes in place. That works only in the folder's newest file.
         var unused = folder.repairHoles(List.of(new Slice(events, 0, events.count())));
         Gap left = firstDamage(from, through);
-        // If damage remains, rewrite the folder from there on. That is possible only if the recent part reaches the
-        // folder's end.
+        // If damage remains, cut the folder off before it, and append the rest again from the recent part. That is
+        // possible only if the recent part reaches the folder's end.
         if (left != null && !end.isAfter(summary.last())) {
+            // Find the last readable event before the damage: a reverse page of one event.
             Chunk before =
                     folder.readReverse(left.from().next(), Position.ZERO, 1, 1).events();
             Runnable ends = queue.host().beginMove(row.id());
@@ -60,6 +64,7 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
         }
     }
 
+    /** The first damaged range in the folder between two positions, or a range of lost files; null if there is none. */
     private @Nullable Gap firstDamage(Position after, Position through) {
         for (Position at = after; at.isBefore(through); ) {
             ArchivePage page = folder.read(at, through, Limits.SLICE_EVENTS_MAX, PAGE_BYTES);

@@ -54,7 +54,10 @@ public final class Moves {
     private final SharedQueue queue;
     /** Direct streams that still have a row. */
     final Set<Row> direct = ConcurrentHashMap.newKeySet();
-    /** True if a failed {@link #enter} may have left an entry on disk for a stream that is still direct. */
+    /**
+     * True if the write of an {@link #enter} has failed. The stream is still direct then, but its entry may have
+     * reached the disk anyway; see {@link #dropFailedEntries}.
+     */
     private volatile boolean hasFailedEntry;
 
     // Guarded by this. The streams that have waited longest come first.
@@ -118,6 +121,7 @@ public final class Moves {
     public void checkTier() {
         List<Row> waiting;
         synchronized (this) {
+            // Skip the check while the streams from the last one still wait for their turn.
             waiting = readyToRaise.isEmpty() ? List.copyOf(awaitingTier) : List.of();
         }
         List<Row> ready = waiting.stream().filter(this::isCopied).toList();
@@ -183,10 +187,14 @@ public final class Moves {
     }
 
     /**
-     * Moves the recent part to the folder if pruning needs that. Only whole files are pruned, and never the newest. So
-     * events in the recent part could keep expired events alive: in a direct stream they would have begun a newer file,
-     * and the older one would be pruned.
+     * Moves the recent part to the folder if pruning needs that. Only whole files are pruned, and never the newest.
      *
+     * <p>Suppose that the folder's only file has Monday's events, and the recent part has Tuesday's. A direct stream
+     * would have begun a file for Tuesday, so that Monday's could be pruned. Here Monday's file is the newest, and
+     * would stay forever. The move creates Tuesday's file.
+     *
+     * @param olderThan events before this position have expired
+     * @param bytesMax the limit for the archive's size
      * @return the last position of the file that a move would make prunable, if the move isn't due or possible yet;
      *     otherwise {@link Position#MAX}
      */
@@ -200,7 +208,8 @@ public final class Moves {
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
         StreamRecord record = queue.rows.record(row.header());
         RollRule rule = RollRule.of(RollFiles.of(record.fixed().roll()), id.generation());
-        // The last day or hour (cycle) of the folder's newest file. Without a file, that of the stream's first event.
+        // `oldest` is the last day or hour (cycle) that the folder's newest file covers. That file is the one which a
+        // move could make prunable. Without a file, `oldest` is the cycle of the stream's first event.
         int oldest = folder != null && hasFile
                 ? rule.lastCycleOf(folder.totals().cycle, folder.readableThrough())
                 : summary.end().firstCycle();
@@ -212,7 +221,8 @@ public final class Moves {
         FileBounds bounds = queue.folders.bounds(id);
         Position oldestEnds = rule.files().last(oldest);
         if (bounds.allowsLongFiles()) {
-            // A long file would also take the later events of its span.
+            // With long files, the move would append later days to the same file, up to the end of that file's span of
+            // days. The file only becomes prunable if the stream has an event after the span.
             Position spanEnd = bounds.spanEnd(oldestEnds);
             oldestEnds = summary.last().isAfter(spanEnd) ? spanEnd : Position.MAX;
         }
@@ -236,8 +246,9 @@ public final class Moves {
     }
 
     /**
-     * True if only the row knows of a loss at the stream's end, so a move would forget it. The stream's next opening
-     * stores the loss in the record, which a folder has too.
+     * True if only the row knows of a loss at the stream's end. A folder has no field for such a loss, so making the
+     * stream direct would forget it. The stream's next opening stores the loss in the record, which a folder has too.
+     * Until then, the row still counts lost ordinals, or the record has no loss that reaches far enough.
      */
     private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
         StoredLoss stored = record.loss(0);
@@ -258,6 +269,7 @@ public final class Moves {
      * allows that.
      */
     private void move(Row row) {
+        // Write the changes that still wait, so that the row has the stream's latest record.
         queue.writer().flush();
         EntryHeader header = SharedQueue.living(row.header(), row.id());
         StreamRecord record = queue.rows.record(header);
@@ -272,6 +284,7 @@ public final class Moves {
         if (!row.summary().isCertain() || unmoved.bytes().length == 0) {
             return;
         }
+        // Announce the move to the shard, which may refuse by throwing. endMove reports that the folder has the events.
         Runnable endMove = queue.host().beginMove(row.id());
         if (isFirst) {
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
@@ -316,7 +329,8 @@ public final class Moves {
         ArchiveTotals end = folder.totals();
         Summary before = row.summary();
         if (!endsWithEvent(folder)) {
-            // A kill has interrupted an earlier move.
+            // The folder ends with a record of missing ordinals, because a kill has interrupted an earlier move before
+            // the next event. Move the rest now; move() then tries to raise the base again.
             if (before.isCertain() && before.last().isAfter(end.last)) {
                 move(row);
             }
@@ -326,6 +340,8 @@ public final class Moves {
         if (end.last.isBefore(before.start().last) || !queue.host().isCopied(id, end.last)) {
             return;
         }
+        // Write one entry with the new base, and with a body of the events above the base. packing() compresses small
+        // blocks together, and drops outdated checkpoints of producers.
         SmallArchive rest = parts(row)
                 .after(end, splice -> splice.packing(before.end().producersFrom()))
                 .archive();
@@ -335,9 +351,14 @@ public final class Moves {
                         row, rest.bytes(), now -> now.with(base).with(now.end().with(rest.totals()))));
     }
 
-    /** False if the folder ends with a record of lost or void ordinals. A base may only lie directly after an event. */
+    /**
+     * False if the folder ends with a record of lost or void ordinals. A base may only lie directly after an event,
+     * because readers get such a record together with the next event.
+     */
     private static boolean endsWithEvent(ArchiveAppender folder) {
         StripeCount count = folder.count().of(0);
+        // The folder ends with an event if it has no such records at all. Otherwise read the records after its last
+        // event: none of them may have the folder's highest ordinal.
         return count.lost() + count.voided() == 0
                 || folder.ordinalsAbove(folder.readableThrough()).values().stream()
                         .allMatch(above ->
@@ -350,6 +371,9 @@ public final class Moves {
         Position earliest = queue.host().earliest(id, folder);
         Base base = summary.base();
         LongFiles.Extent longFile = hasOlderFile ? folder.oldestLongFile() : null;
+        // The second argument is the stream's oldest event, also in the tier. If that isn't known now, the old base's
+        // value stays. The third is an event from the last day of the oldest file on this disk. It is zero if the
+        // folder has only one file, because the newest file never leaves the disk.
         return new Base.Size(
                 folder.bytes(),
                 earliest.equals(Position.ZERO) && base != null ? base.size().earliest() : earliest,
@@ -369,8 +393,9 @@ public final class Moves {
     /**
      * Writes all of a stream's events to its folder, and makes the stream direct.
      *
-     * @param piece the excerpts of the running fold; may be empty
-     * @param fits throws if these excerpts don't continue a given summary
+     * @param piece the excerpts of the running fold, which are written too; may be empty
+     * @param fits throws if the piece doesn't continue a given summary. Reading the recent part may reveal that its
+     *     end is lost, so this is checked afterwards. The result isn't used
      */
     void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
         queue.writer().flush();
@@ -380,7 +405,8 @@ public final class Moves {
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(row.summary());
-            // Here and below, fits is called only for its exception.
+            // The stream gets its first folder, which is written in one go. The mark records that a failure may leave a
+            // partial folder behind.
             Runnable endMove = queue.host().beginMove(id);
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, header.keyState(), all);
@@ -388,12 +414,15 @@ public final class Moves {
             becomeDirect(row);
             return;
         }
+        // The stream has a folder. Repair any damage from an earlier move, while the recent part still has those
+        // events. Then record that the row may no longer know the stream's end, before the folder grows.
         new MoveRepair(queue, row, queue.folder(id)).run();
         Runnable endMove = queue.host().beginMove(id);
         recordDirect(row);
         byte[] unmoved = parts(row).unmoved().archive().bytes();
         var unused = fits.apply(row.summary());
-        // Write the piece only once the stream is direct, so that a failure can't leave a folder ahead of a row in use.
+        // Write the piece only once the stream is direct. If that write failed earlier, the folder could have events
+        // beyond the row, while folds and reads still rely on the row.
         queue.folders.extend(record, unmoved);
         endMove.run();
         becomeDirect(row);
@@ -411,6 +440,7 @@ public final class Moves {
         }
     }
 
+    /** Concatenates the loaded excerpts and the piece of the running fold. */
     private static byte[] followedBy(RecentPart.Loaded loaded, byte[] piece, StreamId id) {
         Splice all = new Splice(id.generation(), loaded.start());
         all.add(loaded.archive().bytes());
@@ -418,13 +448,18 @@ public final class Moves {
         return all.end().bytes();
     }
 
-    /** Gives a direct stream a row, if it may have one now. */
+    /**
+     * Makes a direct stream young: gives it a row whose base is the folder's end, and whose recent part is empty. Does
+     * nothing if the stream doesn't qualify now.
+     */
     void enter(StreamId id, ArchiveAppender folder) {
         if (!queue.writesPieces() || !queue.host().isPlain(id) || !queue.host().mayEnter(id)) {
             return;
         }
         Position last = folder.verify();
-        // The folder is whole if it hasn't lost files whose events must be folded again.
+        // A folder that has lost its newest files ends below W, or below an ordinal that it once had. Its stream stays
+        // direct until those events are folded again. As with any base, the tier must have the folder up to its end,
+        // and that end must be an event.
         boolean isWhole = last.equals(folder.watermark()) && folder.verifiedOrdinal(0) <= folder.lastOrdinal(0);
         if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
             return;
@@ -441,8 +476,11 @@ public final class Moves {
                 ? RollFiles.NONE
                 : RollFiles.of(record.fixed().roll()).cycleOf(first);
         Summary.End known = Summary.End.of(0, firstCycle, first, end, finish == null ? null : finish.reason());
+        // If events after the folder's end may be lost, the summary takes over that suspicion.
         Position verified = folder.verifiedThrough().isAfter(last) ? folder.verifiedThrough() : Position.ZERO;
         Base base = Base.at(end, size(id, folder, Summary.EMPTY));
+        // The stream may still have a row from an earlier time in the queue. withBody(0, 0, old) declares that row's
+        // body and pieces outdated.
         writeRow(id, header -> {
             Summary.Parts old = header == null
                     ? Summary.Parts.NONE
@@ -461,7 +499,8 @@ public final class Moves {
     /** Writes the entry with which a direct stream becomes young. */
     private void writeRow(StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> header) {
         Row old = queue.row(stream);
-        // The stream may still have an old row. Keep the upkeep from dropping it before this call ends.
+        // The stream may still have an old row. The upkeep drops the rows in `direct` once the tier has their folders,
+        // and would then drop the new state too. So take the row out of that set, and put it back on failure.
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
         try {
             queue.writer()
@@ -484,6 +523,7 @@ public final class Moves {
         if (hasFailedEntry) {
             queue.writer().writing.lock();
             try {
+                // Verifying the queue's files after a failed write cuts off everything after their published end.
                 queue.upkeep().verify();
                 hasFailedEntry = false;
             } finally {

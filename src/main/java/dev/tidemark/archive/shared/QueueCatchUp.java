@@ -53,6 +53,7 @@ public final class QueueCatchUp {
                     continue;
                 }
                 Row row = queue.row(record.id());
+                // Three cases need a write: the queue lacks the stream, lacks its deletion, or has an older record.
                 if (row == null) {
                     add(record, defaults, writes, folders);
                 } else if (row.kind() == EntryHeader.Kind.STREAM && deleted) {
@@ -77,9 +78,12 @@ public final class QueueCatchUp {
             List<CompletableFuture<Void>> writes,
             List<StreamRecord> folders) {
         Row other = queue.rows.find(record.id().name().value());
+        // `other` is another generation with the same name. If our stream is deleted, or `other` is newer, hand our
+        // stream to the caller as a tombstone, so that its remains are removed.
         if (record.deleted() || (other != null && other.header().timeMs() > record.createdMs())) {
             folders.add(record.deleted() ? record : record.tombstone());
         } else if (queue.takes(record, defaults.givingWayTo(record.settings()))) {
+            // The stream belongs into the queue. An older generation with its name is deleted first.
             if (other != null) {
                 writes.add(queue.changes().bury(other.header().id()));
             }

@@ -59,18 +59,22 @@ public final class QueueChanges {
             return CompletableFuture.completedFuture(null);
         }
         if (row.is(Mark.FOLDER_BEGUN) && !row.hasFolder()) {
-            // Remove the leftovers of a failed move. A start would take them for a direct stream, and its missing keys
-            // in Redis for a loss.
+            // A failed first move has left a partial folder; remove it. The next start would take that folder for a
+            // direct stream. An idle stream has no keys in Redis, and for a direct stream that would look like a loss.
             queue.folders.remove(stream);
             rows.unmark(row, Mark.FOLDER_BEGUN);
         }
+        // Make sure that the newest entry is readable, while Redis still has the stream.
         new ArchiveParts(queue, row, stream).checkEnd();
         rows.makeIdle(row);
         // An entry is needed only if the folder's size has changed, or the summary doesn't know of the loss yet.
         Summary now = row.summary();
+        // Events were moved to the folder, but the base isn't raised yet. Queue the stream for that step.
         if (queue.moves.isOpen(row, now)) {
             queue.moves.folded(row, now);
         }
+        // An idle stream has only its row, so the summary must have the folder's current size and any loss at the
+        // stream's end. Write an entry only if one of the two is new. A finished stream can't have such a loss.
         Base base = now.base();
         Base.Size size = base == null || folder == null ? null : queue.moves.size(stream, folder, now);
         boolean hasNewLoss = now.end().finish() == null && lostThrough.isAfter(now.verifiedThrough());

@@ -37,7 +37,8 @@ public final class QueueInTier {
      *     reaches the base
      */
     public Position copiedOf(StreamId stream, Position copied, BiPredicate<StreamId, Position> hasFolder) {
-        // Until the tier has been listed, keep the end of the restored queue.
+        // An entry's number is stored as the milliseconds of its position. The end is zero until the tier has been
+        // listed; until then, keep the end that the restored queue had.
         if (!copied.equals(Position.ZERO)) {
             rows.copiedThrough = copied.ms();
         }

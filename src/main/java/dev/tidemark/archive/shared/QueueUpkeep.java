@@ -25,11 +25,11 @@ public final class QueueUpkeep {
     /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
     static final long SHORT_BYTES = 256L << 20;
 
-    /** On a nearly full disk, a compaction begins once the outdated bytes exceed a file's size divided by this. */
+    /** On a nearly full disk, a compaction begins once the outdated bytes exceed 1/16 of a file's size. */
     static final int FILE_PART = 16;
     /**
-     * Number of joins that cost as much as copying a file of bodies. Without this weight, small streams would be joined
-     * after each piece.
+     * Joining one stream's pieces is assumed to cost as much as copying 1/4,096 of a file. That cost delays a
+     * compaction for space. Without it, small streams would be joined after each piece.
      */
     private static final int JOINS_A_FILE = 4_096;
 
@@ -50,7 +50,10 @@ public final class QueueUpkeep {
     /** True if a compaction was requested, for example because the rows have changes that the files lack. */
     private volatile boolean needsCompaction;
 
-    // Numbers of compactions: the last that began, the last that was complete, and the last before a sweep.
+    // Compactions are numbered from 1. `compactions` is the number of the last one that began, and `completed` that of
+    // the last one that removed all its old files. `sweepsAfter` is the value of `compactions` when a sweep was
+    // requested. A compaction that was running then may have copied erased events already, so only a later one finishes
+    // the sweep.
     private long compactions;
     private volatile long completed;
     private volatile long sweepsAfter;
@@ -83,6 +86,8 @@ public final class QueueUpkeep {
      * in time.
      */
     void pruned() {
+        // If removedMs is set, a compaction is scheduled already. Otherwise write a GONE entry that belongs to no
+        // stream. Applying that entry sets removedMs, also after a restart.
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer()
                     .later(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
@@ -148,7 +153,9 @@ public final class QueueUpkeep {
             dropMoved(copied);
             extendIndex();
             if (rows.hasBuried) {
-                // Remove a deleted stream's events on time, even if its tombstone stays because Redis is unreachable.
+                // A stream was deleted. Its events must leave the files within the promised time, so start that clock
+                // now. The entry that removes the stream would start it too, but can't be written while Redis is
+                // unreachable.
                 rows.hasBuried = false;
                 rows.removedMs = Math.min(rows.removedMs, wallMs.getAsLong());
             }
@@ -160,6 +167,7 @@ public final class QueueUpkeep {
     }
 
     private void extendIndex() {
+        // extendIndex() returns false if entries are unreadable. A compaction then writes all streams anew.
         if (queue.log().indexed() < queue.log().end() && !queue.log().extendIndex()) {
             needsCompaction = true;
         }
@@ -183,11 +191,13 @@ public final class QueueUpkeep {
 
     /** Begins a compaction if one is due, and then returns true. */
     private boolean beginCompaction(long spareBytes) {
+        // Entries had to be read from the tier. A compaction writes them back to the disk.
         if (queue.log().usedCopy.get()) {
             needsCompaction = true;
         }
-        // A compaction is due if removed events must go, if the disk needs the room, if half of the queue is outdated,
-        // or on request.
+        // Besides a request, there are three reasons for a compaction. Removed events have waited long enough (erases).
+        // The outdated bytes exceed the disk's spare room (makesRoom). Or the outdated bytes fill at least one file,
+        // and outweigh the work of copying and joining everything else (halfOutdated).
         boolean erases = isErasureDue();
         long outdatedBytes = rows.writtenBytes - rows.liveBytes;
         boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
@@ -214,6 +224,8 @@ public final class QueueUpkeep {
         if (rows.removedMs == Long.MAX_VALUE) {
             return false;
         }
+        // If the clock was set back since the last check, move the time of the removal back as well. A time from an
+        // earlier process may still lie in the future, which abs() handles.
         rows.removedMs -= setBackMs;
         return Math.abs(nowMs - rows.removedMs) >= pace.waitMs(rows.liveBytes);
     }
@@ -229,6 +241,7 @@ public final class QueueUpkeep {
                 completed = compactions;
                 pace.completed(wallMs.getAsLong());
             } else {
+                // Some old files had to stay, so try again with another compaction.
                 needsCompaction = true;
             }
         }

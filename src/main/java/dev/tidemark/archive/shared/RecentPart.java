@@ -23,13 +23,17 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // nobody compares these
 record RecentPart(Generation generation, Summary summary, long[] pieces) {
     /**
-     * The excerpts after some totals.
+     * The result of {@link #load}: the stream's newest excerpts, as one archive in memory.
      *
-     * @param isAll false if older parts were left out
+     * @param start the totals before these excerpts
+     * @param isAll false if older parts above the floor were left out
      * @param lacksParts true if an entry couldn't be read
      */
     record Loaded(ArchiveTotals start, SmallArchive archive, boolean isAll, boolean lacksParts) {
-        /** True if unreadable entries held events that the summary counts. */
+        /**
+         * True if unreadable entries have cost events. Either the loaded archive ends before the summary does, or it
+         * has more lost events than the summary, because a part in the middle is missing.
+         */
         boolean lacksEvents(Summary of) {
             return lacksParts
                     && (of.isBeyond(archive.totals())
@@ -49,12 +53,14 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
     }
 
     /**
-     * Reads the parts from the newest back to the oldest that is needed.
+     * Reads the parts from the newest back to the oldest that is needed, and joins them. A <i>part</i> is the body or a
+     * piece. Each begins with a waypoint, which has the totals before the part.
      *
-     * @param floor the totals of the events that aren't needed in any case
+     * @param floor the totals up to which no event is needed, for example because the folder has those events
      * @param isEnough receives the totals before each part, and returns true to stop there
      * @param excerpts returns the content of an entry; null if that can't be read
-     * @param use configures the splice
+     * @param outdated finds the older parts that an unreadable body had replaced
+     * @param use configures the {@link Splice} that joins the parts
      */
     Loaded load(
             ArchiveTotals floor,
@@ -66,8 +72,11 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         Deque<byte[]> parts = new ArrayDeque<>();
         ArchiveTotals start = null;
         boolean lacksParts = false;
-        // The record of a loss stands before the ids that it concerns, and so may be in any older part.
+        // A loss is recorded when it is found, and its gap may reach beyond the events that are archived next. So a
+        // reader of the newest events may need a record from any older part. If the stream has ever lost events, all
+        // parts are loaded.
         boolean mayStop = summary.count().lost() == 0;
+        // `start` stays null until a part is reached below which nothing is needed.
         for (int i = entries.length - 1; i >= 0 && start == null; i--) {
             byte[] part = excerpts.apply(entries[i]);
             ArchiveTotals before = part == null ? null : Splice.before(generation, part);
@@ -77,6 +86,8 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
                     standIn(outdated.below(entries[i], generation), parts);
                 }
             } else if (before.lastOrdinal(0) < summary.count().lastOrdinal()) {
+                // The condition above skips a part that lies beyond the summary's end. The row may still list such a
+                // part after a loss has moved that end back.
                 parts.addFirst(part);
                 if (mayStop && before.lastOrdinal(0) <= floor.lastOrdinal(0)) {
                     start = floor;
@@ -87,7 +98,9 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         }
         start = start == null ? floor : start;
         SmallArchive archive = splice(start, parts, use);
-        // The fold will search the live log for lost events at the end, so they must not be recorded as a loss yet.
+        // The newest events are unreadable, and the parts after them hold no events, only other records. The splice
+        // would see the jump in ordinals before such a part, and record the events as lost. That would be too early,
+        // because the fold may still find them in the live log. So drop these trailing parts.
         while (lacksParts && archive.totals().last.isBefore(summary.last()) && endsWithoutEvent(parts)) {
             parts.removeLast();
             archive = splice(start, parts, use);
@@ -114,6 +127,7 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         return splice.end();
     }
 
+    /** True if the newest of the parts has no event, or is damaged after its first waypoint. */
     private boolean endsWithoutEvent(Deque<byte[]> parts) {
         byte[] newest = parts.peekLast();
         ArchiveTotals before = newest == null ? null : Splice.before(generation, newest);

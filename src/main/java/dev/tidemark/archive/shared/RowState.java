@@ -14,12 +14,17 @@ import org.jspecify.annotations.Nullable;
  * <p>The stream's <i>parts</i> are the entries of the shared queue that hold its events: a body, and the pieces after
  * it. The <i>summary</i> has the totals of its archive, and the numbers of these entries.
  *
+ * <p>The tier receives the queue's entries in order, with some delay. Once it has {@code entry}, it has all of the
+ * stream's events. Until then, {@code copiedBefore} says how many of them it has through older entries.
+ *
  * @param entry number of the stream's newest entry
+ * @param attributes the stream's record as text, from its {@link EntryHeader}, like the next two
  * @param encoded the encoded {@link Summary}; a new array after each entry and each loss
  * @param pieces the entry numbers of the pieces, ascending
- * @param watermark W before the newest parts were lost; null unless such a loss was found while the stream is in use
- * @param copiedBefore the position up to which the tier has the stream through an earlier entry; {@link Position#MAX}
- *     if that entry has all its events; null if unknown
+ * @param watermark the W that readers had seen before the newest parts turned out to be unreadable. The summary's
+ *     end goes back then, but W must not. Null unless that has happened while the stream is in use
+ * @param copiedBefore the last event that the tier has through older entries; {@link Position#MAX} if that is the
+ *     stream's last event; null if unknown
  * @param marks a bit for each {@link Mark}
  */
 @SuppressWarnings("ArrayRecordComponent") // see hasPartsOf
@@ -79,7 +84,10 @@ record RowState(
                 : is(Mark.BURIED) ? EntryHeader.Kind.TOMBSTONE : EntryHeader.Kind.STREAM;
     }
 
-    /** False once the stream is deleted. The row of a direct stream may go before that. */
+    /**
+     * False once the stream is deleted. A direct stream counts as alive even after its row has left the queue, because
+     * the stream goes on in its folder.
+     */
     boolean isAlive() {
         return kind() == EntryHeader.Kind.STREAM || is(Mark.DIRECT);
     }
@@ -97,12 +105,18 @@ record RowState(
         return pieces.length > 0;
     }
 
-    /** True if events were lost while the stream is in use, and no fold has dealt with that yet. */
+    /**
+     * True if the newest events were found unreadable while the stream is in use, and no fold has yet archived them
+     * again or recorded them as lost.
+     */
     boolean hasLost() {
         return watermark != null && summary().verifiedOrdinal() > 0;
     }
 
-    /** False if the entries of an earlier state may be outdated, so that a compaction may have removed them. */
+    /**
+     * True if the row has got no new entry and no loss since an earlier state. If false, a compaction may have removed
+     * entries that the earlier state names.
+     */
     @SuppressWarnings("ReferenceEquality") // each write makes a new array
     boolean hasPartsOf(RowState earlier) {
         return encoded == earlier.encoded && kind() == earlier.kind();
@@ -155,7 +169,9 @@ record RowState(
      * @param interned the header's attributes, as one object for all rows that have them
      */
     RowState withEntry(long number, EntryHeader header, Summary next, String interned, long copiedThrough) {
-        // The tier doesn't have the new entry yet, so remember how far it has the stream through earlier entries.
+        // The tier doesn't have the new entry yet, so remember how far it has the stream through older entries. If the
+        // tier has all events already, and the new entry adds none, that is stored as Position.MAX. Without an older
+        // entry, or without knowledge of the tier, the value stays as it is.
         Position copied = copiedBefore;
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
@@ -174,12 +190,13 @@ record RowState(
                 Mark.BURIED.set(Mark.HAS_BASE.set(marks, next.base() != null), isBuried));
     }
 
-    /** The state after the excerpts beyond some totals are lost. */
+    /** The state after the newest excerpts turned out to be unreadable. {@code left} has the totals of the rest. */
     RowState cutTo(ArchiveTotals left) {
         Summary before = summary();
         Summary next = before.cutTo(left);
         Position had = Position.max(before.last(), Objects.requireNonNullElse(watermark, Position.ZERO));
-        // If the lost excerpts had no events, only records of losses, there is nothing to search for.
+        // `had` is the highest W so far, which the new state keeps. It is zero if the stream never had an event, only
+        // records of losses. Then there is no W to keep, and nothing to search the live log for.
         Position searched = had.equals(Position.ZERO) ? null : had;
         return new RowState(
                 entry,
@@ -193,15 +210,15 @@ record RowState(
                 marks);
     }
 
-    /** See {@link Summary#doubted}. */
+    /** The state with the suspicion that events after the last one are lost, up to {@code through}. */
     RowState doubted(Position through) {
         byte[] next = summary().doubted(through).encode();
         return new RowState(entry, attributes, keyState, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
     }
 
     /**
-     * The state without the positions that an idle stream doesn't need. A stream whose loss isn't archived yet keeps
-     * them.
+     * The state for an idle stream, which saves memory: without {@link #watermark}, and without {@link #copiedBefore}
+     * if the tier has the newest entry. A stream whose loss isn't archived yet keeps both.
      */
     RowState forIdle(long copiedThrough) {
         Position copied = entry <= copiedThrough ? null : copiedBefore;
@@ -210,7 +227,10 @@ record RowState(
                 : new RowState(entry, attributes, keyState, lifeFromMs, encoded, pieces, null, copied, marks);
     }
 
-    /** The list of pieces for new parts: without those that the body has replaced, and with the newest one. */
+    /**
+     * The list of pieces for new parts: without those that the body has replaced, and with the newest one. For example,
+     * [31, 58] becomes [60] if the new parts cover 58 and name 60 as the newest piece.
+     */
     private long[] piecesOf(Summary.Parts parts) {
         if (parts.newestPiece() == 0) {
             return NO_PIECES;
@@ -224,6 +244,7 @@ record RowState(
             return pieces;
         }
         long[] next = Arrays.copyOfRange(pieces, first, pieces.length + (isNew ? 1 : 0));
+        // If the piece is new, the copy has one more slot, which is filled here. Otherwise this changes nothing.
         next[next.length - 1] = parts.newestPiece();
         return next;
     }

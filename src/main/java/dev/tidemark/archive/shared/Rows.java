@@ -16,26 +16,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rows of all streams in the shared queue, built by applying its entries in order. This class is the only writer of
  * each {@link Row}. One thread at a time applies entries. Any thread may read, set a mark or report a loss.
+ *
+ * <p>The <i>upkeep</i> ({@link QueueUpkeep}) is the queue's background work. It uses the counts here to decide when a
+ * compaction is due.
  */
 final class Rows {
     /** Limit for the cache of parsed attributes. */
     static final int PARSED_MAX = 1_000;
     /**
-     * After this many entries other than pieces, the queue's upload is due at once, because their streams may be
-     * waiting to become idle.
+     * After this many entries other than pieces, the queue's upload is due at once. A stream can only become idle when
+     * the tier has its newest entry, so the streams of these entries may be waiting.
      */
     static final int ENTRIES_DUE = 1_000;
 
     final RowsByName byName = new RowsByName();
-    /** By generation, because another stream may have the name by now. */
+    /** The rows of deleted streams. The key is the generation, because another stream may have the name by now. */
     private final Map<Long, Row> tombstones = new ConcurrentHashMap<>();
 
     /** Cache of records, by the text of their attributes. Many streams have the same text. */
     private final Map<String, StreamRecord> parsed = new ConcurrentHashMap<>();
 
+    /** A timer of a stream. It is outdated, and is skipped, if the row's {@code dueMs} has another time by now. */
     private record Due(long atMs, Row row) {}
 
-    /** Guarded by itself. */
+    /** The timers of the streams, the earliest first. Guarded by itself. */
     private final PriorityQueue<Due> due = new PriorityQueue<>(Comparator.comparingLong(Due::atMs));
 
     /** The last entry that the tier is known to have. May lag. */
@@ -60,7 +64,8 @@ final class Rows {
     boolean hasBuried;
 
     /**
-     * Approximate size of all entries since {@link #beginAnew}.
+     * Approximate size of all entries since the last compaction began. The difference to {@link #liveBytes} is the
+     * outdated part, which the next compaction would free.
      */
     long writtenBytes;
 
@@ -70,13 +75,18 @@ final class Rows {
     /** About the number of streams that have pieces. */
     long withPieces;
     /**
-     * Time of the first removal since {@link #beginAnew}, in Unix milliseconds; {@link Long#MAX_VALUE} if there was
-     * none.
+     * Time at which a stream or events were first removed since the last compaction began, in Unix milliseconds;
+     * {@link Long#MAX_VALUE} if nothing was. Their bytes are still in the files, so the next compaction is timed from
+     * here.
      */
     long removedMs = Long.MAX_VALUE;
-    /** The newest unreadable entry whose stream is unknown; 0 if there is none. */
+    /**
+     * Number of the newest unreadable entry whose stream is unknown; 0 if there is none. Any stream without a later
+     * entry may have lost events.
+     */
     long doubtedThrough;
 
+    /** Updates the rows and the counts with an entry's header. */
     void apply(long entry, EntryHeader header) {
         switch (header.kind()) {
             case STREAM, TOMBSTONE -> put(entry, header);
@@ -90,19 +100,24 @@ final class Rows {
         }
     }
 
+    /** Applies the header of an existing or a deleted stream, and creates its row if there is none. */
     private void put(long entry, EntryHeader header) {
         Row known = find(header.name(), header.generation());
         Row row = known == null ? new Row(header) : known;
         EntryHeader before = known == null ? null : known.header();
+        // A header's weight is the size of the entry that a compaction would write: the header and the stream's body.
         long weight = header.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
         Summary summary = Summary.decode(header.summary());
         Summary old = row.summary();
         Summary.Parts parts = summary.parts();
-        // A piece counts as outdated at once, so that a join comes when the pieces outweigh the bodies.
+        // pieceBytes is the size of this entry's piece, or 0 if the entry is no piece. Pieces are added to
+        // writtenBytes, but not to liveBytes. So they count as outdated at once, and a compaction joins them when they
+        // outweigh the bodies.
         long pieceBytes = parts.newestPiece() != entry
                 ? 0
                 : parts.pieceBytes() - old.parts().pieceBytes();
+        // The weight includes the body, so subtract that unless this very entry holds the body.
         writtenBytes += weight - (parts.body() == entry ? 0 : parts.bodyBytes()) + Math.max(0, pieceBytes);
         long folderBefore = known == null ? 0 : old.folderBytes();
         wholeEntries += parts.newestPiece() == entry ? 0 : 1;
@@ -110,6 +125,7 @@ final class Rows {
             wholeEntries = 0;
             awaitedThrough = entry;
         }
+        // The entry creates the stream, changes its record or deletes it. Such entries are uploaded at once.
         if (before == null || !before.hasRecordOf(header)) {
             awaitedThrough = entry;
             hasBuried |= header.kind() == EntryHeader.Kind.TOMBSTONE;
@@ -125,7 +141,8 @@ final class Rows {
             tombstones.put(row.generation, row);
             byName.remove(row);
         } else if (known == null) {
-            // An earlier row with this name can only be left from a failed creation.
+            // put() returns the row that had this name before, if any. Such a row can only be left from a failed
+            // creation, and is dropped.
             remove(byName.put(row));
         }
     }
@@ -147,7 +164,9 @@ final class Rows {
     }
 
     /**
-     * Records that each stream without an entry after {@link #doubtedThrough} may have lost events up to a position.
+     * Handles unreadable entries whose streams are unknown. Each stream whose newest entry is older than
+     * {@link #doubtedThrough} may have had a newer one among them. So its summary gets a suspected loss of the events
+     * up to {@code through}.
      */
     void doubt(Position through) {
         for (Row row : streams()) {
@@ -180,6 +199,7 @@ final class Rows {
     void beginAnew() {
         writtenBytes = 0;
         removedMs = Long.MAX_VALUE;
+        // Also drop the timers of deleted streams, and those that an earlier timer has replaced.
         synchronized (due) {
             due.removeIf(next -> next.row.kind() != EntryHeader.Kind.STREAM || next.row.dueMs != next.atMs);
         }

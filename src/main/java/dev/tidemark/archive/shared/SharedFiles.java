@@ -113,6 +113,7 @@ public final class SharedFiles implements Folders {
         StreamRecord entries = there == null ? draft(StreamName.SHARED_QUEUE, ofNew) : there;
         Generation generation = entries.id().generation();
         StreamRecord oldIndex = named(found, StreamName.SHARED_INDEX);
+        // An index of another generation belongs to an earlier queue. Drop it; the index is rebuilt from the entries.
         if (oldIndex != null && !oldIndex.id().generation().equals(generation)) {
             records.remove(oldIndex.id());
             oldIndex = null;
@@ -121,6 +122,8 @@ public final class SharedFiles implements Folders {
         SharedQueue queue = SharedQueue.over(
                 generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
         copies.apply(entries.id()).ifPresent(queue.inTier()::copiedTo);
+        // An automatic queue is created only once the shard has many streams; see beginPieces(). Until then, nothing is
+        // written, and the queue accepts no stream.
         if (there == null && options.isAuto()) {
             queue.catalog().sortNames();
             return new Opened(queue, List.of(entries, index));
@@ -150,6 +153,7 @@ public final class SharedFiles implements Folders {
             throws IOException {
         Path folder = archives.stream(entries).path();
         for (int cycle : AbsentFiles.of(folder, archives.stream(index).path())) {
+            // areNeeded is false if the operator has removed the marker file, and so has accepted the loss.
             if (areNeeded && !queue.log().isAbsentFileCopied(cycle)) {
                 throw new IllegalStateException(folder.resolve(RollFiles.HOURLY.fileName(cycle))
                         + ", a file of the shared queue, is missing. Put it back. To go on with gaps in the young streams, remove "
@@ -175,7 +179,10 @@ public final class SharedFiles implements Folders {
         if (!Files.exists(needed)) {
             Disk.replace(needed, "Young streams lie in the shared queue, in the archive.\n", true);
         }
+        // The index gets only entries that were fsynced. So damage before the index's end can't be a torn write, and
+        // recovery must keep the entries after that damage.
         archives.stream(entries).wasForcedThrough(archives.stream(index).end().watermark());
+        // No earlier process has assigned an id above the reservation. That bounds the gaps for unreadable entries.
         ReservationFile.Reservation reserved = data.reservation().read();
         queue.load(reserved == null ? 0 : reserved.highMs());
     }

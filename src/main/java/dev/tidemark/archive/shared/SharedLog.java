@@ -67,11 +67,17 @@ final class SharedLog {
     private final ArchiveAppender entries;
     private final ArchiveAppender index;
     private final long fileBytes;
-    /** The highest entry number that was assigned. Numbers of failed writes aren't reused. */
+    /**
+     * The highest entry number that was assigned. Numbers of failed writes aren't reused, and the numbers at the end of
+     * a full file are skipped. So normally {@code end() == written <= assigned}.
+     */
     private long assigned;
-    /** The highest number that was written. */
+    /** The highest number that was written and fsynced. It lies above {@link #end} if files were lost since. */
     private volatile long written;
-    /** The end of the newest loss of files that later entries follow. */
+    /**
+     * The value of {@link #written} when a write last found that files were lost; otherwise 0. After that write,
+     * {@link #end} no longer reveals the loss, so {@link #mayLack} needs this number.
+     */
     private volatile long lostThrough;
     /** Null without a tier. */
     volatile @Nullable QueueCopy copy;
@@ -157,7 +163,9 @@ final class SharedLog {
     void load(EntryHandler to) {
         entries.open();
         index.open();
+        // The index may have entries that the queue's files have lost. Their numbers must not be used again.
         written = Math.max(entries.verifiedThrough().ms(), indexed());
+        // The numbers are stored as the milliseconds of ids, so they begin at the earliest time that an id can have.
         assigned = Math.max(EventId.EPOCH_MS, written);
         heads(0, written, to);
     }
@@ -172,8 +180,10 @@ final class SharedLog {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
         while (done < indexed) {
+            // If the index has a hole, read that range from the entries themselves.
             done = page(index, done, indexed, to, (from, last) -> replay(from, last, to));
         }
+        // The index lags, so the newest headers come from the entries too.
         replay(done, through, to);
     }
 
@@ -183,11 +193,14 @@ final class SharedLog {
         return uploaded != null && uploaded.through().ms() >= Math.min(through, written);
     }
 
-    /** True if the copy has all entries of a missing file. The next file's waypoint shows where those entries ended. */
+    /** True if the copy in the tier has all entries of a missing file. */
     boolean isAbsentFileCopied(int cycle) {
         Position before = at(RollFiles.HOURLY.startMs(cycle) - 1);
         long fileEnd = RollFiles.HOURLY.last(cycle).ms();
         ArchivePage later = entries.read(before, Position.MAX, 1, 1);
+        // A file rarely uses all of its numbers, so the copy may be complete without reaching fileEnd. If a later file
+        // exists, its first waypoint names the missing file's real last entry, and the read reports a gap up to there.
+        // Otherwise assume that the file used all its numbers.
         long last = Stream.concat(entries.removed().stream(), later.gaps().stream())
                 .mapToLong(gap -> gap.to().ms())
                 .filter(end -> end > before.ms() && later.events().count() > 0)
@@ -196,7 +209,11 @@ final class SharedLog {
         return isCopied(Math.min(last, fileEnd));
     }
 
-    /** False if the newest entries of the copy weren't written here. Each number would then stand for two entries. Any thread. */
+    /**
+     * False if the newest entries of the tier's copy weren't written by this queue, as after a start from an older copy
+     * of the data directory. Each number would then stand for two different entries. Compares only the headers of the
+     * copy's last {@link #COMPARED_ENTRIES} numbers. Any thread.
+     */
     boolean continuesCopy() {
         QueueCopy uploaded = copy;
         long last = uploaded == null ? 0 : uploaded.through().ms();
@@ -209,6 +226,8 @@ final class SharedLog {
         Map<Long, EntryHeader> there = new HashMap<>();
         readCopy(after, last, (entry, header, excerpts) -> there.put(entry, header), (from, through) -> {});
         return there.entrySet().stream().allMatch(copied -> {
+            // A run of entries that are unreadable here is one DOUBT header, under the run's last number. So look up
+            // the next number at or above the copy's. An unreadable entry can't be compared, and passes.
             Map.Entry<Long, EntryHeader> own = here.ceilingEntry(copied.getKey());
             return own != null
                     && (own.getValue().kind() == EntryHeader.Kind.DOUBT
@@ -225,7 +244,11 @@ final class SharedLog {
         }
     }
 
-    /** Passes on one page of entries, and returns the number up to which the range is covered. */
+    /**
+     * Passes on one page of entries, and returns the number up to which the range is covered. Entries that the disk
+     * lacks are read from the tier. A range that the tier lacks too is passed as one {@link EntryHeader.Kind#DOUBT}
+     * header.
+     */
     long read(long after, long through, EntryHandler to) {
         HoleHandler doubt =
                 (from, last) -> to.take(last, EntryHeader.of(EntryHeader.Kind.DOUBT), ByteBuffer.wrap(NO_EXCERPTS));
@@ -258,6 +281,8 @@ final class SharedLog {
 
     /** Passes on one page of an archive's entries, and returns the number up to which the range is covered. */
     private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler onHole) {
+        // The range may begin before the oldest file. Pruned entries are outdated and are skipped. Lost ones are a
+        // hole.
         for (Gap removed : from.removed()) {
             long last = Math.min(through, removed.to().ms());
             if (last > after) {
@@ -268,6 +293,7 @@ final class SharedLog {
             }
         }
         long limit = Math.min(through, from.readableThrough().ms());
+        // The archive ends before the range does, so the rest of the range is a hole.
         if (limit <= after) {
             onHole.between(after, through);
             return through;
@@ -286,6 +312,7 @@ final class SharedLog {
                 : deliver(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, onHole);
     }
 
+    /** Passes on one entry. If its header can't be parsed, the numbers after {@code before} up to it are a hole. */
     private static void deliver(long before, long entry, ByteBuffer bytes, EntryHandler to, HoleHandler onHole) {
         EntryHeader header = EntryHeader.read(bytes);
         if (header == null) {
@@ -295,10 +322,15 @@ final class SharedLog {
         }
     }
 
+    /**
+     * Passes on a page's entries and gaps in the order of their numbers. Returns the number up to which the range is
+     * covered.
+     */
     private static long deliver(ArchivePage page, long after, long limit, EntryHandler to, HoleHandler onHole) {
         Chunk events = page.events();
         Deque<Gap> gaps = new ArrayDeque<>(page.gaps());
         long done = after;
+        // The loop runs once more than there are entries, for the gaps after the last one.
         for (int i = 0; i <= events.count(); i++) {
             long next = i < events.count() ? events.ms(i) : Long.MAX_VALUE;
             while (!gaps.isEmpty() && gaps.getFirst().to().ms() < next) {
@@ -320,6 +352,8 @@ final class SharedLog {
     /** The excerpts in some entries, without those that are damaged or gone. Neighbours share one read. Any thread. */
     Map<Long, byte[]> excerpts(long[] rising) {
         Map<Long, byte[]> found = new HashMap<>();
+        // Each turn reads the excerpt that has the next wanted entry. That is usually a block of many entries, so take
+        // all wanted ones from it. The limits of 1 stop the read after that excerpt.
         for (int next = 0; next < rising.length; ) {
             long first = rising[next];
             List<PayloadRead.Payload> block = entries instanceof ArchiveCopy.Source files
@@ -333,10 +367,13 @@ final class SharedLog {
                     found.compute(rising[next++], (same, none) -> excerpts);
                 }
             }
+            // The fast read didn't deliver the entry, perhaps because of damage before it. Try an ordinary read. A null
+            // result adds nothing to the map.
             if (next == from) {
                 found.compute(rising[next++], (same, none) -> excerptsWithGaps(first));
             }
         }
+        // Read the remaining entries from the tier, unless a compaction has removed them.
         for (long entry : rising) {
             if (!found.containsKey(entry) && entry > pruned()) {
                 readCopy(
@@ -351,6 +388,7 @@ final class SharedLog {
 
     /** The excerpts in an entry; null if that is damaged or gone. Any thread. */
     byte @Nullable [] excerpts(long entry) {
+        // Read the block that has the entry, and cache it for readers. If that fails, use the slower ways.
         ByteBuffer bytes = entries instanceof ArchiveCopy.Source files
                 ? recent.add(files.read(List::of, lease -> PayloadRead.around(lease, at(entry))), entry)
                 : null;
@@ -377,6 +415,7 @@ final class SharedLog {
         return EntryHeader.read(bytes) == null ? null : rest(bytes);
     }
 
+    /** A copy of the buffer's remaining bytes. After an entry's header, these are its excerpts. */
     static byte[] rest(ByteBuffer entry) {
         byte[] rest = new byte[entry.remaining()];
         entry.get(rest);
@@ -414,9 +453,12 @@ final class SharedLog {
 
     /** Assigns {@code count} consecutive entry numbers within one file, and returns the first. */
     long take(int count) {
+        // The index's newest file counts only if it belongs to the same range of numbers as the newest file of entries.
         long indexBytes = indexed() > beforeFileOf(end()) ? index.newestFileBytes() : 0;
+        // `full` is true if the newest file has reached its size, and the next number would still go into that file.
         boolean full = entries.newestFileBytes() + indexBytes >= fileBytes
                 && entries.sliceEnd(at(end())).ms() > assigned;
+        // Skip the file's remaining numbers if it is full, or if too few are left. The entries then begin a new file.
         if (full || entries.sliceEnd(at(assigned + 1)).ms() < assigned + count) {
             assigned = fileEnd(assigned + 1);
         }
@@ -429,7 +471,8 @@ final class SharedLog {
         long end = verify();
         long ordinal = entries.lastOrdinal(0);
         if (end < written) {
-            // Files were lost. Record that, because a start without the index must notice it too.
+            // The files have lost the entries after `end`. Archive that range as a loss, so that a start notices it
+            // even without the index. The number of lost entries is unknown, so the loss takes a single ordinal.
             lostThrough = written;
             ordinal++;
             entries.appendMissing(0, new OrdinalRange(ordinal, ordinal), true, at(end), at(written));
@@ -461,12 +504,14 @@ final class SharedLog {
     boolean extendIndex() {
         long done = index.verify().ms();
         List<Map.Entry<Long, EntryHeader>> headers = new ArrayList<>();
+        // A page may be empty because its range was pruned, so read on until there are headers.
         while (headers.isEmpty() && done < end()) {
             done = read(done, end(), (entry, header, excerpts) -> headers.add(Map.entry(entry, header)));
         }
         if (headers.isEmpty()) {
             return true;
         }
+        // One append can't span two files. The remaining headers wait for the next call.
         long fileEnd = index.sliceEnd(at(headers.get(0).getKey())).ms();
         headers.removeIf(header -> header.getKey() > fileEnd);
         long ordinal = index.lastOrdinal(0);
@@ -501,6 +546,7 @@ final class SharedLog {
      */
     boolean prune(long through) {
         for (ArchiveAppender archive : List.of(index, entries)) {
+            // Prune by position alone: no limit of bytes, no time that must be kept, and no later bound.
             Position unused = archive.prune(at(through + 1), Long.MAX_VALUE, 0, Position.MAX);
         }
         return entries.earliest().ms() > through && !isHalfPruned();

@@ -42,7 +42,7 @@ public final class SharedQueue {
     final Moves moves = new Moves(this);
     final Folders folders;
 
-    /** Set when unreadable entries have cost events; see {@link QueueUpkeep#takeLoss}. */
+    /** Set when unreadable entries have cost events. {@link QueueUpkeep#takeLoss} reports and resets it. */
     final AtomicBoolean hasLostEvents = new AtomicBoolean();
 
     private final @Nullable SharedLog log;
@@ -104,6 +104,8 @@ public final class SharedQueue {
      */
     public void load(long idsBelowMs) {
         log().load((entry, header, excerpts) -> {
+            // An entry without a name belongs to no stream. Entries of other shards' streams are skipped, and a
+            // compaction drops them from the files.
             if (header.name().isEmpty() || options.isOurs().test(new StreamName(header.name()))) {
                 rows.apply(entry, header);
             } else {
@@ -133,6 +135,8 @@ public final class SharedQueue {
         if (rows.doubtedThrough > 0) {
             LOG.error(
                     "entries of the shared queue are lost, and nobody knows of which streams: readers of all that may be concerned are told of a gap");
+            // The lost events can have any id that was assigned before this start. Ids may be ahead of the clock, so
+            // use the later of the two times. Ignore a limit that is too high to be a real time.
             Position now = EventId.lastBefore(Math.max(wallMs(), idsBelowMs < CheckedClock.END_MS ? idsBelowMs : 0));
             rows.doubt(now);
         }

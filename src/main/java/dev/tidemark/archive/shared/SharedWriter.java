@@ -40,6 +40,11 @@ final class SharedWriter {
     private final SharedLog log;
     private final Rows rows;
     private final Executor worker;
+
+    /**
+     * The changes that the next flush writes, in order. Most changes come here directly. Folds first gather in
+     * {@link #folds} for a short pause, so that many streams share one fsync.
+     */
     private final Queue<Change> waiting = new ConcurrentLinkedQueue<>();
 
     /** True while a worker has been asked to flush, and hasn't begun. */
@@ -49,7 +54,10 @@ final class SharedWriter {
     private final Set<Change> folds = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private long foldBytes;
+
+    /** True while a task is scheduled that will write {@link #folds}, and hasn't begun. */
     private boolean isRoundAsked;
+
     /** Runs a round on a worker, after the pause in which folds gather. */
     volatile Executor rounds;
 
@@ -98,6 +106,7 @@ final class SharedWriter {
         return new ArchiveAppender.Force(fold.done(), () -> hurry(fold));
     }
 
+    /** Writes a fold without waiting for the end of the pause. Does nothing if a round has taken the fold already. */
     private void hurry(Change fold) {
         synchronized (folds) {
             if (!folds.remove(fold)) {
@@ -159,6 +168,7 @@ final class SharedWriter {
         flush(last);
     }
 
+    /** Writes rounds until the change {@code through} is done. Another thread may have written it already. */
     private void flush(Change through) {
         writing.lock();
         try {
@@ -170,7 +180,10 @@ final class SharedWriter {
         }
     }
 
-    /** Writes changes of the upkeep ahead of all waiting changes. Blocks. */
+    /**
+     * Writes changes of the upkeep now, ahead of all waiting changes. They may use more of the disk's reserve than
+     * other changes. Blocks until all are fsynced, and throws if one has failed.
+     */
     void first(List<Change> changes) {
         Queue<Change> left = new ArrayDeque<>(changes);
         while (!left.isEmpty()) {
@@ -195,10 +208,17 @@ final class SharedWriter {
         return round;
     }
 
+    /**
+     * Writes one round, and completes the futures of its changes. The caller holds {@link #writing}.
+     *
+     * @param isUpkeep true for the changes of {@link #first}
+     */
     private void write(List<Change> round, boolean isUpkeep) {
         try {
             long leftBytes =
                     log.freeBytes() - round.stream().mapToLong(Change::bytes).sum();
+            // headers.get(i) is the header of the round's i-th entry, and bodies.get(i) is the change that supplies
+            // that entry's excerpts, if it has any. `newest` maps a stream's generation to its i.
             List<EntryHeader> headers = new ArrayList<>();
             List<Change> bodies = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
@@ -235,6 +255,11 @@ final class SharedWriter {
         return change.with(checked);
     }
 
+    /**
+     * The disk space that must stay free after a change. A change that adds a stream or events needs the full reserve.
+     * Any other, such as a deletion, must only leave room for the compaction that frees the space. That is less for a
+     * small queue, and never more than {@link DiskReserve#CHANGE_BYTES}.
+     */
     private long reserveBytes(Change change, @Nullable EntryHeader before, @Nullable EntryHeader next) {
         boolean creates = before == null && next != null && next.kind() == EntryHeader.Kind.STREAM;
         return creates || change.bytes() > 0
@@ -246,6 +271,7 @@ final class SharedWriter {
     private void stage(Change change, List<EntryHeader> headers, List<Change> bodies, Map<Long, Integer> newest) {
         Integer staged = newest.get(change.generation());
         Row row = staged == null ? rows.find(change.name(), change.generation()) : null;
+        // The change applies to the stream's newest header: the one from this round if there is one, else the row's.
         EntryHeader before = staged != null ? headers.get(staged) : row == null ? null : row.header();
         EntryHeader next;
         try {
@@ -259,6 +285,8 @@ final class SharedWriter {
             headers.add(next);
             bodies.add(change);
         } else if (next != null && staged != null) {
+            // The stream already has an entry in this round, which gets the newer header. The entry keeps the excerpts
+            // of the earlier change, unless this change has its own, or deletes or removes the stream.
             headers.set(staged, next);
             if (change.excerpts() != null || next.kind() != EntryHeader.Kind.STREAM) {
                 bodies.set(staged, change);
@@ -266,12 +294,14 @@ final class SharedWriter {
         }
     }
 
+    /** Numbers the staged entries, writes and fsyncs them, and then applies them to the rows. */
     private void write(List<EntryHeader> headers, List<Change> bodies) {
         long first = log.take(headers.size());
         List<byte[]> entries = new ArrayList<>();
         for (int i = 0; i < headers.size(); i++) {
             byte[] body = bodies.get(i).excerpts();
             if (body != null) {
+                // The summary must name the entry that holds these excerpts, and that number is known only now.
                 Summary summary = Summary.decode(headers.get(i).summary());
                 headers.set(
                         i,

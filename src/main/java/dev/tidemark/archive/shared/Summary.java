@@ -24,19 +24,35 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>parts</i> are the stream's body and its pieces.
  *
- * @param base null if the stream has no folder
- * @param verifiedThrough events up to here existed, or may have; lies beyond the last event only after a loss
+ * <p>Normally {@code verifiedThrough} is {@link Position#ZERO} and {@code verifiedOrdinal} is 0. They are set when the
+ * archive may lack its newest events. Suppose that events 1 to 80 were archived, and the piece with 76 to 80 becomes
+ * unreadable. Then {@code end} goes back to event 75, {@code verifiedThrough} is the id of event 80, and
+ * {@code verifiedOrdinal} is 80 ({@link #cutTo}). If a loss is only suspected, {@code verifiedThrough} alone is set
+ * ({@link #doubted}). Later folds reset each of the two once they reach it ({@link #folded}).
+ *
+ * <p>Format 8 is the version of the stored data that introduced pieces and bases. A young stream has only one stripe,
+ * so a 0 in calls such as {@code lastOrdinal(0)} is that stripe.
+ *
+ * @param end the totals of the whole archive, folder and recent part together
+ * @param base the point at which the recent part begins; null if the stream has no folder
+ * @param verifiedThrough events up to here existed, or may have existed
  * @param verifiedOrdinal the highest ordinal that was archived before a loss; 0 once all are accounted for
  */
 record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrough, long verifiedOrdinal) {
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
 
     /**
-     * The entries of the recent part. {@link RowState} lists the pieces.
+     * The entries of the shared queue that hold the recent part: one body, and the pieces after it. Only the newest
+     * piece is named here. {@link RowState} collects the numbers of the others as it applies the entries.
+     *
+     * <p>For example, a stream has body 12 and pieces 31 and 58. A compaction reads these three. Meanwhile a fold adds
+     * piece 60. The compaction then writes its new body as entry 61. Now {@code body} is 61, {@code covered} is 58, and
+     * {@code newestPiece} is 60.
      *
      * @param body number of the entry with the oldest excerpts; 0 if there is none
-     * @param covered pieces up to this entry are outdated
-     * @param newestPiece 0 if there is none
+     * @param covered number of the last piece that a body has replaced; pieces up to here are outdated
+     * @param newestPiece number of the newest piece that no body has replaced; 0 if there is none
+     * @param pieceBytes total size of the pieces that no body has replaced
      */
     record Parts(long body, int bodyBytes, long covered, long newestPiece, int pieceBytes) {
         static final Parts NONE = new Parts(0, 0, 0, 0, 0);
@@ -55,9 +71,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
         }
 
         /**
-         * The parts after a new body.
+         * The parts after a new body was written. Pieces that were added since {@code joined} stay.
          *
-         * @param joined the earlier state of these parts that the body replaces
+         * @param entry number of the entry with the new body
+         * @param bytes size of the new body; 0 if no body remains
+         * @param joined the parts from which the new body was made
          */
         Parts withBody(long entry, int bytes, Parts joined) {
             return new Parts(
@@ -70,13 +88,18 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
     }
 
     /**
-     * The end of the whole archive.
+     * The end of the whole archive, folder and recent part together. The two cycles name the roll files that a folder
+     * would use, although the excerpts may lie in the shared queue. Retention needs them to expire a young stream's
+     * events as it would in a folder.
      *
      * @param folds number of folds since the stream entered the queue
-     * @param firstCycle the roll file in which a folder would store the first excerpt
-     * @param lastCycle the roll file in which a folder would store the last excerpt
-     * @param producersFrom with {@code producersThrough}, the {@link ProducerBounds}
-     * @param finish reason of the finish; null unless the last event is one
+     * @param firstCycle the roll file of the first excerpt
+     * @param lastCycle the roll file of the last excerpt
+     * @param first id of the first event; {@link Position#ZERO} if there is none
+     * @param last id of the last event
+     * @param producersFrom with {@code producersThrough}, the range that must be read to restore the requests of
+     *     producers ({@link ProducerBounds})
+     * @param finish the reason with which the stream was finished; null unless the last event is a finish
      */
     record End(
             int folds,
@@ -103,7 +126,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                     finish);
         }
 
-        /** This end with other totals. The finish is kept only if the last event is unchanged. */
+        /**
+         * This end with other totals, such as those that remain after a loss. If no ordinal remains, the result is
+         * {@link #NONE}. If only records of missing ordinals remain, there is no first event. The finish is kept only
+         * if the last event is unchanged, because a finish is always the last event.
+         */
         End with(ArchiveTotals totals) {
             return totals.lastOrdinal(0) == 0
                     ? NONE
@@ -115,7 +142,10 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                             totals.last.equals(last) ? finish : null);
         }
 
-        /** The cycle of the last excerpt's day or hour. {@link #lastCycle} is earlier if it names a long file. */
+        /**
+         * The day or hour in which the last excerpt lies. That is usually {@link #lastCycle}. But a long file is named
+         * after its first day, so there the result comes from the last event's id.
+         */
         int lastCycle(StreamRecord record) {
             return RollRule.of(RollFiles.of(record.fixed().roll()), record.id().generation())
                     .lastCycleOf(lastCycle, last);
@@ -168,8 +198,17 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
         return totals.last.isBefore(end.last) || totals.lastOrdinal(0) < end.count.lastOrdinal();
     }
 
-    /** The archive after the excerpts beyond some totals are lost. */
+    /**
+     * The summary after the newest excerpts turned out to be unreadable. The end goes back to the readable part. The
+     * old end is remembered in {@link #verifiedThrough} and {@link #verifiedOrdinal}, so that the fold can search the
+     * live log for the lost events, and no ordinal is assigned twice.
+     *
+     * @param left the totals of everything that can still be read
+     */
     Summary cutTo(ArchiveTotals left) {
+        // If nothing is left, the stream drops its body and all pieces: withBody(0, 0, parts) replaces them with an
+        // empty body. If the folder has lost events too, the remaining events end below the base. The base is then
+        // lowered to their end, because it must not lie beyond the archive's end.
         return new Summary(
                 left.lastOrdinal(0) == 0 ? parts.withBody(0, 0, parts) : parts,
                 end.with(left),
@@ -179,29 +218,39 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
     }
 
     /**
-     * Returns this summary with a possible loss of later events, up to a position. A finished stream is unchanged,
-     * because nothing follows a finish.
+     * Returns this summary with the suspicion that events after the last one are lost, up to {@code through}. That
+     * happens, for example, when an entry of an unknown stream is unreadable. A finished stream is unchanged, because
+     * nothing follows a finish.
      */
     Summary doubted(Position through) {
+        // The position must lie after the last event, even if `through` doesn't. Otherwise isCertain() wouldn't notice
+        // the suspicion.
         Position verified = Position.max(Position.max(through, end.last.next()), verifiedThrough);
         return end.finish != null ? this : new Summary(parts, end, base, verified, verifiedOrdinal);
     }
 
-    /** True unless events after the last one may be lost. A folder has no way to record such a suspicion. */
+    /**
+     * True if no loss after the last event is known or suspected. A folder has no field for such a loss, so a stream's
+     * events are normally moved to its folder only while this is true.
+     */
     boolean isCertain() {
         return verifiedOrdinal == 0 && !verifiedThrough.isAfter(end.last);
     }
 
     /**
-     * The summary after a fold. Its parts are unchanged.
+     * The summary after a fold. Its parts are unchanged, because the number of the fold's entry isn't known yet.
      *
-     * @param began the first event of that fold; {@link Position#ZERO} if it had none
-     * @param beganCycle cycle of its first excerpt
-     * @param lostThrough end of the losses that it has recorded; {@link Position#ZERO} if there were none
+     * @param totals the archive's totals including the fold
+     * @param began the fold's first event; {@link Position#ZERO} if it had none
+     * @param beganCycle cycle of the fold's first excerpt
+     * @param lostThrough end of the losses that the fold has archived; {@link Position#ZERO} if there were none
+     * @param finished the reason of the finish, if the fold's last event is one; otherwise null
      */
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
-        // Keep the end of a loss in the summary, in case the excerpt that records it is damaged later.
+        // A fold may archive a loss that no event follows. The excerpt with that loss could be damaged later, so the
+        // summary keeps the loss's end too. The last two arguments below reset verifiedThrough and verifiedOrdinal,
+        // each as soon as the archive has reached it.
         Position verified = Position.max(verifiedThrough, lostThrough);
         return new Summary(
                 parts,
@@ -216,10 +265,16 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                 totals.lastOrdinal(0) >= verifiedOrdinal ? 0 : verifiedOrdinal);
     }
 
-    /** Describes the stream for callers that don't open its archive. */
+    /** Describes the stream for callers that don't open its archive, such as listings and retention. */
     YoungStreams.Young of(StreamRecord record) {
         RollFiles files = RollFiles.of(record.fixed().roll());
         Base.Size folder = base == null ? Base.Size.NONE : base.size();
+        // `oldest` is the cycle of the oldest roll file, which retention would remove first. Without events in a
+        // folder, that is the file in which a folder would begin.
+        //
+        // The last four arguments below are: whether events are lost or may be; the archive's size; the time at which
+        // the oldest file ends; and the same time for the oldest file on this disk. Each time is Long.MAX_VALUE if
+        // there is no older file than the newest, which is never removed.
         int oldest = folder.earliest().equals(Position.ZERO) ? end.firstCycle : files.cycleOf(folder.earliest());
         return new YoungStreams.Young(
                 record,
@@ -237,6 +292,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
     byte[] encode() {
         BinaryFields to =
                 new BinaryFields().number(parts.body).number(parts.bodyBytes).number(end.folds);
+        // A cycle is -1 if there is none, and the stored numbers are unsigned, so add 1.
         to.number(end.firstCycle + 1L).number(end.lastCycle + 1L);
         to.position(end.first).position(end.last);
         to.number(end.count.lastOrdinal()).number(end.count.events());
@@ -246,6 +302,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
             to.text(end.finish);
         }
         to.position(verifiedThrough).number(verifiedOrdinal);
+        // The second line of the layout. It is left out if the stream doesn't need it, so that releases before format 8
+        // can read the summary.
         if (base != null || parts.covered > 0 || parts.newestPiece > 0) {
             to.number(parts.covered).number(parts.newestPiece).number(parts.pieceBytes);
             to.position(end.producersFrom).position(end.producersThrough);
@@ -280,9 +338,13 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                 ? new Parts(body, bodyBytes, BinaryFields.number(from), BinaryFields.number(from), (int)
                         BinaryFields.number(from))
                 : new Parts(body, bodyBytes, 0, 0, 0);
+        // Without the second line, only a flag says whether the stream has producers. Their requests must then be read
+        // from the whole archive, from its first event to its last.
         Position producersFrom = hasSecondLine ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
         Position producersThrough = hasSecondLine ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
         Base base = hasSecondLine && BinaryFields.number(from) == 1 ? Base.read(from) : null;
+        // `uncounted` is the number of ordinals from an old format without counts. Only a folder can have those, so the
+        // number is stored in the base alone.
         StripeCount count =
                 new StripeCount(lastOrdinal, base == null ? 0 : base.count().uncounted(), events, lost, voided);
         return new Summary(

@@ -47,6 +47,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The fold treats lost newest entries like lost files: W stays, and the live log is searched for the events.
  *
  * <p>The state is in the stream's {@link Row}, so a stream may have many of these objects. Only one of them appends.
+ *
+ * <p>The recent part consists of a <i>body</i> and the pieces after it, which are together its <i>parts</i>. The row's
+ * <i>summary</i> has the totals of the whole archive. A <i>cycle</i> is the number of a roll file's day or hour.
+ * <i>Forced</i> means fsynced.
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /**
@@ -57,13 +61,19 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** Number of consecutive small folds after which a direct stream returns to the queue. */
     static final int SMALL_FOLDS = 3;
 
-    /** Number of pieces after which a checkpoint of producers is worthwhile; see {@link #checkpointSlices}. */
+    /** Number of pieces after which a checkpoint of producers is worthwhile, because each piece costs a read. */
     private static final int CHECKPOINT_PIECES = 8;
 
     private final SharedQueue queue;
     private final StreamId id;
 
-    /** A row, with its summary as last decoded. */
+    /**
+     * The stream's row, with a cache of its decoded summary.
+     *
+     * @param parts reads the stream's folder and recent part as one archive
+     * @param encoded the array from which {@code summary} was decoded; the cache is valid while the row has that
+     *     array
+     */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares these
     private record Seen(Row row, ArchiveParts parts, byte[] encoded, Summary summary) {}
 
@@ -81,7 +91,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** True once the running fold has written to the folder. The stream must then stay direct until the fsync. */
     private boolean writesFolder;
 
-    /** Number of consecutive small folds, up to {@link #SMALL_FOLDS}. */
+    /**
+     * Number of consecutive small folds of a direct stream, up to {@link #SMALL_FOLDS}. It begins at that limit, so a
+     * stream may enter the queue with its first small fold. Only a large fold, or leaving the queue, resets it.
+     */
     private int smallFolds = SMALL_FOLDS;
 
     /** Creates the archive of a young stream. {@code beforeDeletion} is a state of its row from before any deletion. */
@@ -215,6 +228,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             Base base = now.summary.base();
             long moved = base == null ? 0 : base.count().events();
             long all = now.summary.count().events();
+            // Add the folder's events, which exclude pruned ones, and the events that only the recent part has. The
+            // folder may reach beyond the base after a move. For example, with 80 events in all, the base at 40 and the
+            // folder at 70, only the last 10 are added.
             return ofFolder(
                     folder -> folder.events()
                             + Math.max(
@@ -296,6 +312,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (now == null) {
             folder().open();
         } else if (!now.row.is(Mark.CHECKED) || !now.row.state().isAlive()) {
+            // This is the first use since the stream was idle. For a deleted stream, checkEnd() throws.
             now.parts.checkEnd();
             queue.moves.opened(now.row);
         } else {
@@ -380,6 +397,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @Override
     public Position verify() {
         Seen now = seen();
+        // The stream has events in the shared queue, so the queue's files must be verified too.
         if (now != null && now.summary.parts().newest() > 0) {
             // This waits for a running fsync of the queue.
             long unused = queue.log().verify();
@@ -402,6 +420,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             var unused = ofFolder(ArchiveAppender::verify, Position.ZERO);
             queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
+        // The queue has lost files, perhaps with this stream's newest entry. Without the mark, open() reads that entry
+        // again, and moves the stream's end back if it is gone.
         if (queue.log().mayLack(now.summary.parts().newest())) {
             queue.rows.unmark(now.row, Mark.CHECKED);
         }
@@ -414,6 +434,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return dispatch(folder -> folder.sliceEnd(first), now -> rule(now.row).last(cycleFor(now, first)));
     }
 
+    /** The roll file (cycle) that a folder would use for an event; never one before that of the last excerpt. */
     private int cycleFor(Seen now, Position event) {
         Piece piece = unforced;
         int newest = piece == null ? now.summary.end().lastCycle() : piece.totals().cycle;
@@ -430,6 +451,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         int cycle = cycleFor(now, time);
         Piece piece = unforced == null ? new Piece(id.generation(), now.summary, cycle) : unforced;
+        // Clear the field during the write. If the write throws, the half-written piece is dropped.
         unforced = null;
         recent.accept(piece, cycle);
         unforced = piece;
@@ -441,6 +463,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (some.isEmpty()) {
             return;
         }
+        // The stream is direct, and this fold hasn't written anything yet, so the stream could still become young.
         if (!writesFolder && queue.writesPieces() && seen() == null) {
             enterIfSmall(some);
         }
@@ -460,6 +483,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
     }
 
+    /** Throws unless the ids rise, and all lie at or below {@code end}, the end of the slice's roll file. */
     private void check(List<Slice> slices, Position end) {
         Piece piece = unforced;
         Position last = piece == null ? readableThrough() : piece.totals().last;
@@ -524,6 +548,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         byte[] excerpts = piece.end();
         Summary next = piece.addTo(now.summary);
+        // A stream may use pieces if the queue's format has them, and the stream is adopted or plain. Plain means that
+        // its events arrive in their final order, and that it is no member of a spread stream.
         boolean hasPieces = queue.writesPieces()
                 && (id.generation().isAdopted() || queue.host().isPlain(id));
         if (mustLeave(next, excerpts.length, hasPieces)) {
@@ -531,10 +557,12 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             queue.moves.leave(now.row, excerpts, piece::addTo);
             return null;
         }
-        // After a loss, a body is written instead of a piece, to replace the pieces that are left.
+        // The usual case: the stream has a body already, and the fold adds a piece. That isn't possible after the
+        // newest parts were lost (verifiedOrdinal > 0), because the row still lists them. A new body replaces them.
         if (hasPieces && now.summary.parts().newest() > 0 && now.summary.verifiedOrdinal() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
+        // Otherwise write a body: the stream's existing recent part, if any, followed by this fold's excerpts.
         if (now.summary.parts().newest() > 0) {
             Splice all = new Splice(id.generation(), now.summary.start());
             all.add(now.parts
@@ -548,8 +576,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     /**
-     * True if the stream must become direct. A stream with a loss that isn't archived yet stays if it can, because only
-     * the summary knows of that loss.
+     * True if this fold must make the stream direct. A stream with a loss at its end that isn't archived yet stays up
+     * to {@link SharedQueue#BYTES_CEILING}, because only the summary knows of that loss.
+     *
+     * @param next the summary with this fold's events, but without its bytes
+     * @param hasPieces true if the stream may use pieces
      */
     private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
         int bytes = next.parts().bytes() + pieceBytes;
@@ -570,6 +601,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (now == null) {
             folder().publish(watermark);
         } else if (watermark.equals(now.summary.last())) {
+            // The events became visible with their fsync, so there is nothing to publish. Only check if a move is due.
             queue.moves.folded(now.row, now.summary);
         } else {
             throw new IllegalArgumentException(
@@ -597,6 +629,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
                     List<Gap> before = folder.removed();
                     Position oldestEnds = folder.prune(olderThan, bytesMax, keptMs, through);
                     if (!folder.removed().equals(before)) {
+                        // Outdated entries of the shared queue may still hold the pruned events, so schedule a
+                        // compaction.
                         queue.upkeep().pruned();
                     }
                     return oldestEnds;

@@ -53,12 +53,13 @@ final class ArchiveRead {
                 : empty;
     }
 
-    /** Reads forward, see {@link ArchiveReader#read}. */
+    /** Reads the oldest events with {@code after < id <= through}, within the limits of a page. */
     ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         Position limit = Position.min(through, lease.view().readableThrough());
         if (!limit.isAfter(after)) {
             return empty(generation, stripe);
         }
+        // Size the buffers for a full page, unless a filter may drop most events.
         ChunkBuilder events = sieve != null
                 ? new ChunkBuilder(generation, stripe)
                 : new ChunkBuilder(
@@ -82,6 +83,7 @@ final class ArchiveRead {
         PageStart start = new PageStart(end, from, eventsMax, bytesMax);
         search(start, end);
         Position first = start.first();
+        // The search has counted the page's events and bytes, so the forward read can size its buffers.
         eventsAtFirst = start.events;
         slabAtFirst = (int) Math.min(SLAB_AT_FIRST, start.bytes + start.bytes / 4);
         ArchivePage page = forward(first.previous(), end.previous(), Integer.MAX_VALUE, Integer.MAX_VALUE, sieve);
@@ -111,15 +113,23 @@ final class ArchiveRead {
         return widened.stream().distinct().toList();
     }
 
-    /** Searches backwards, file by file, for the oldest event of a page. */
+    /**
+     * Searches backwards, file by file, for the oldest event of a page. Excerpts can only be read forward, from an
+     * entry of the file's index. So the search goes back in groups that begin at such entries, and reads each group
+     * forward. {@code start} collects the groups until the page is full.
+     */
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
         ExcerptAddress following = new ArchiveSearch(lease).firstAbove(before.previous());
         // The next excerpt with events may be a block that begins before the position.
         long count = lease.count(lease.fileOf(following.cycle()));
+        // `following` is the first excerpt beyond the range. But a block's key is its last id, so the next block may
+        // begin inside the range. The search must then include that block.
         boolean straddles = reader.find(following.cycle(), following.index(), count, Excerpt::hasEvents)
                 && reader.excerpt().firstKey().isBefore(before);
         long high = straddles ? reader.number() + 1 : following.index();
+        // The first group is small. After that, a group has 256 excerpts, or 16 if the previous group had blocks, which
+        // hold many events each.
         int group = RollFileHeader.SPACING_OF_BLOCKS;
         for (int file = lease.fileOf(following.cycle()); file >= 0; file--) {
             for (long low; high > 0; high = low) {

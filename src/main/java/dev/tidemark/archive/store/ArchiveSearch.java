@@ -17,7 +17,9 @@ import java.util.List;
  * number of a file's day or hour.
  */
 public final class ArchiveSearch {
+    /** The distance between entries of a file's index, in excerpts. After damage, reading can resume at an entry. */
     private static final int SPACING = 256;
+
     /** Most excerpts in a damaged range that are tried one by one. */
     private static final int HOLE_STEPS_MAX = 1_024;
 
@@ -41,6 +43,7 @@ public final class ArchiveSearch {
         }
         ExcerptAddress above = firstAbove(after);
         int file = lease.fileOf(above.cycle());
+        // The first excerpt with a higher key is a block that begins at or below `after`, so start with that block.
         if (above.index() < lease.count(file)
                 && reader.read(above.cycle(), above.index()) == Found.EXCERPT
                 && !reader.excerpt().firstKey().isAfter(after)) {
@@ -84,10 +87,13 @@ public final class ArchiveSearch {
         long high = count;
         while (low < high) {
             long middle = roundest(low, high);
+            // A mark is an excerpt that many searches probe. Its key is cached.
             boolean isMark = marksAll || SearchMarks.isMark(middle, count);
             long probe = middle;
             Position key = isMark ? lease.marks().find(cycle, middle) : null;
             if (key == null) {
+                // If the middle is unreadable, the next readable excerpt stands in for it. If there is none, the search
+                // continues in the lower half.
                 probe = readable(cycle, middle, high, after);
                 key = probe < 0 ? null : reader.excerpt().key();
                 if (key != null && isMark && probe == middle) {
@@ -131,13 +137,14 @@ public final class ArchiveSearch {
     }
 
     /**
-     * The number from {@code low}, below {@code high}, that ends in the most zero bits. A binary search that splits
-     * there needs no more steps than one that takes the middle. But all searches probe the same excerpts, however the
-     * file grows, so their keys can be cached. Most of these excerpts are in the queue library's index, so they are
-     * reached without a scan.
+     * The number in {@code [low, high)} that ends in the most zero bits, not counting {@code low} unless it is the only
+     * one. For 100 and 200, that is 128. A binary search that splits there needs no more steps than one that takes the
+     * middle. But all searches probe the same excerpts, however the file grows, so their keys can be cached. Most of
+     * these excerpts are in the queue library's index, so they are reached without a scan.
      */
     public static long roundest(long low, long high) {
         long last = high - 1;
+        // Keep the bits of `last` down to the highest one in which it differs from `low`, and clear the rest.
         return low == last ? low : last & -Long.highestOneBit(low ^ last);
     }
 

@@ -54,7 +54,10 @@ final class FileLease extends ReaderLease {
         int low = 0;
         int high = files();
         for (int tries = 0; low + 1 < high; tries++) {
+            // The first two probes are the guessed file and the next one, which usually settles the search. Later
+            // probes take the middle.
             int middle = tries < 2 ? Math.max(low + 1, Math.min(guess + tries, high - 1)) : (low + high) >>> 1;
+            // If nothing of a file can be read, the next readable file stands in for it.
             int readable = middle;
             Position start = startOf(readable);
             while (start == null && ++readable < high) {

@@ -55,6 +55,8 @@ final class FileRepair {
             Found found = from.read(end.cycle, at);
             if (found == Found.EXCERPT) {
                 Excerpt next = from.excerpt();
+                // totals.count is the number of excerpts in the copy. If it lags, unreadable excerpts were skipped, so
+                // fill that hole first. Then a waypoint must agree with what the copy has by now.
                 boolean isFilled = totals.count == at || fill(next.before(), at, to);
                 if (!isFilled
                         || (at > 0 && next.isWaypoint() && !next.stripesBefore().equals(totals.stripes()))) {
@@ -65,6 +67,7 @@ final class FileRepair {
             }
             at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;
         }
+        // Fill a hole at the file's end, and compare the counts there too.
         return (totals.count == end.count || fill(end.last, end.count, to))
                 && totals.stripes().equals(end.stripes());
     }
@@ -78,6 +81,7 @@ final class FileRepair {
             return false;
         }
         List<Slice> events = Slice.through(Slice.after(spare, totals.last), through);
+        // Use as few blocks as possible, because the events must fit into the number of excerpts that the hole had.
         for (Piece piece : blocks ? SliceBlocks.fewest(events) : List.of(new Piece(events, null))) {
             Block block = piece.block();
             if (block != null) {

@@ -129,14 +129,19 @@ final class FileRewrite {
             at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;
             Excerpt excerpt = from.excerpt();
             if (found != Found.EXCERPT) {
+                // A hole before the first readable excerpt gets no marker, because no totals are known there.
                 hole = read > 0;
                 continue;
             }
+            // Mark a pending hole with a special waypoint, so that readers of the new file still get a gap. An ordinary
+            // waypoint needs no marker, because its own key reveals the missing events.
             if (hole && !excerpt.isWaypoint() && excerpt.before().isAfter(totals.last)) {
                 codec.hole(folder.generation(), totals, excerpt.before());
                 to.write(codec.bytes(), codec.length());
                 hole = false;
             }
+            // An event or a waypoint shows where the hole ends. After any other excerpt, an unmarked hole stays
+            // pending.
             hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
             to.write(excerpt.bytes(), excerpt.length());
             totals.read(excerpt, 0);
@@ -145,6 +150,7 @@ final class FileRewrite {
         return read < end.count;
     }
 
+    /** A roll file that is being written as a replacement, with the totals of what it has so far. */
     static final class NewFile implements FileRepair.Copy {
         final OpenQueue queue;
         final ArchiveTotals copied = new ArchiveTotals();
@@ -157,10 +163,13 @@ final class FileRewrite {
 
         @Override
         public void write(byte[] excerpt, int length) throws IOException {
+            // The file is written through a mapping, which must never meet a full disk. So allocate space ahead, in
+            // steps of 1/32 of the size so far, up to RESERVE_STEP. The 4 is the excerpt's length word. The first
+            // excerpt is exempt, because only its write creates the file.
             if (copied.count > 0 && copied.end + length + 4 > reserved) {
                 long step = Math.max(length, Math.min(RESERVE_STEP, DiskUse.ofFiles(copied.end, 1) / 32));
                 reserved = copied.end + step;
-                // An excerpt takes 8 bytes at least.
+                // An excerpt takes at least 8 bytes, which bounds the number of index pages that the step can add.
                 queue.space(copied.cycle).reserve(copied.end, step, SliceWriter.indexPages(copied.count, step / 8));
             }
             copied.wrote(queue.write(copied.cycle, excerpt, length));

@@ -36,7 +36,10 @@ public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
     private static final int STEP_BYTES = 8 << 20;
 
-    /** The method that the caller must call next. */
+    /**
+     * The method that the caller must call next. Each file is first searched for erased payloads, and then copied, both
+     * in calls of {@link FolderSweep#step}. {@link FolderSweep#swap} then replaces the file.
+     */
     public enum Next {
         STEP,
         SWAP,
@@ -58,6 +61,7 @@ public final class FolderSweep {
     /** Number of excerpts at the start of the current file that are known to have no erased payload. */
     private long clean;
 
+    /** The copy of the current file; null while that file is still being searched. */
     private FileRewrite.@Nullable NewFile copy;
 
     /** {@link OpenFiles#rewrites} when the copy began. A change means that the original may have been replaced. */
@@ -80,6 +84,7 @@ public final class FolderSweep {
             return Next.CLOSE;
         }
         try (FileLease lease = files.lease()) {
+            // Find the current file, or the next one if the current cycle has none.
             int file = lease.fileOf(cycle);
             if (file >= lease.files()) {
                 return Next.CLOSE;
@@ -117,7 +122,8 @@ public final class FolderSweep {
 
     /** Reads on in the current file, and begins a copy if the file has an erased payload or a damaged excerpt. */
     private void search(FileLease lease, int file) throws IOException {
-        // Skip a file whose range has no erasure newer than the last sweep.
+        // A stamp is the time of an erasure, and swept() is the newest stamp that an earlier sweep has finished. Skip a
+        // file whose range of ids has no newer one.
         if (erasure.stampIn(
                         Objects.requireNonNullElse(lease.lastBefore(file), Position.ZERO),
                         Objects.requireNonNullElse(lease.last(file), Position.MAX))
@@ -126,6 +132,7 @@ public final class FolderSweep {
             return;
         }
         checkEnd(lease, file);
+        // checkEnd() has read the last excerpt, so the reader's offset is the file's size.
         long size = lease.reader().end();
         for (long bytes = 0; clean < lease.count(file); clean++) {
             Excerpt excerpt = original(lease, file, clean);
@@ -195,6 +202,7 @@ public final class FolderSweep {
         return reader.excerpt();
     }
 
+    /** Begins the copy of the current file, which has about {@code size} bytes. Holds the archive's write lock. */
     private void begin(FileLease lease, int file, long size) throws IOException {
         owner.alone(() -> {
             needRoom(size);
@@ -229,6 +237,7 @@ public final class FolderSweep {
         archives.disk().force(aside.file(cycle));
         RollFileReader back = to.queue.borrow();
         try {
+            // Begin one excerpt earlier, so that the first call also compares the excerpt that begin() has written.
             for (long i = from - 1; i < to.copied.count; i++) {
                 Excerpt original = original(lease, file, i);
                 if (original != null) {
@@ -245,6 +254,8 @@ public final class FolderSweep {
     public Next swap() throws IOException {
         FileRewrite.NewFile to = Objects.requireNonNull(copy);
         owner.alone(() -> {
+            // Give up if the archive has lost files, or if a recovery or repair has replaced files since the copy
+            // began.
             if (!owner.verify().equals(owner.watermark()) || files.rewrites() != rewrites) {
                 throw new IOException("the files of the archive have changed during the sweep");
             }
@@ -266,7 +277,8 @@ public final class FolderSweep {
             } while (!hasAll);
             checkEnd(lease, file);
             if (!lease.isNewest(file)) {
-                // The queue library writes a file's end-of-file mark only when a later file begins.
+                // An older file must end with the queue library's end mark. The library writes that only when a later
+                // file begins, so begin one in the temporary directory, which is deleted afterwards.
                 var unused = to.queue.write(cycle + 1, new byte[Long.BYTES], Long.BYTES);
             }
         }

@@ -34,14 +34,22 @@ public final class ForwardPage {
     private final ChunkBuilder events;
     private final List<Gap> gaps = new ArrayList<>();
     private long bytes;
+    // `done` is true once nothing more belongs to the page. `more` is true if the reason is that the page is full, so
+    // that the range continues after it.
     private boolean done;
     private boolean more;
 
     /** All events up to this position were returned, or are known to be missing. */
     private Position seen;
-    /** True if an unreadable excerpt was skipped after {@link #seen}. */
+    /**
+     * True if an unreadable excerpt was skipped after {@link #seen}. The gap is reported with the next readable event
+     * or waypoint, which shows where it ends.
+     */
     private boolean hole;
-    /** The key of the oldest waypoint. If its file has no event, the next waypoint has that key too. */
+    /**
+     * The key of the archive's first waypoint: events up to here were removed, and aren't damage. If the first file has
+     * no event, the next file's waypoint has the same key.
+     */
     private Position removed = Position.ZERO;
 
     /**
@@ -115,6 +123,8 @@ public final class ForwardPage {
             }
             hole = false;
         } else if (excerpt.isWaypoint()) {
+            // A waypoint's key is the id of the event before it. If that event hasn't come, and wasn't removed,
+            // excerpts or whole files are missing.
             if (oldest) {
                 removed = excerpt.key();
             } else if (excerpt.compareKey(seen) > 0 && excerpt.compareKey(removed) > 0) {
@@ -139,6 +149,7 @@ public final class ForwardPage {
 
     private void events(Excerpt excerpt, Block block) {
         done |= block.first().isAfter(limit);
+        // If the page is full, don't decompress a block that lies wholly after it.
         if (done || (block.first().isAfter(seen) && !hasRoom())) {
             return;
         }
@@ -169,6 +180,9 @@ public final class ForwardPage {
         for (int i = rows.firstAfter(seen); i < end && hasRoom(); i++) {
             long weight = ArchivePage.weight(rows.type(i), rows.payloadLength(i));
             long discounted = weight / Skipped.DISCOUNT;
+            // Include an event that passes the filter. Also include the page's first event, and any that may be its
+            // last: the last one of this block's range, or the one that fills the page. A skipped event counts towards
+            // the page's size with only a fraction of its weight, so a page covers more but still ends.
             if (i == end - 1 || bytes + discounted >= bytesMax || events.isEmpty() || rows.passes(by, i)) {
                 bytes += weight;
                 rows.addTo(events, i);
@@ -190,16 +204,23 @@ public final class ForwardPage {
         return !full;
     }
 
+    /** Adds the gap for a record of lost events, if that gap belongs to this page. */
     private void lost(Excerpt excerpt) {
-        // A loss may begin before the event that precedes its record, if order isn't final on arrival or the loss was
-        // found late. The position of the lost events among the others is then unknown. So the whole loss is reported
-        // to the reader that passes both its end and that event.
+        // There are two cases. Usually the gap lies after the event that precedes its record. The page then reports the
+        // share of the gap that lies in its own range.
+        //
+        // But the gap may also begin before that event (`among`), if order isn't final on arrival, or the loss was
+        // found late. For example, the gap reaches from id 10 to 30, and its record follows event 25. Nobody knows
+        // where the lost events lay among the others. So the whole gap is reported once, by the page whose range
+        // includes `end`: the later of the gap's end and that event.
         Gap loss = losses.apply(excerpt);
         boolean among = excerpt.compareKey(loss.from()) > 0;
         Position end = Position.max(loss.to(), excerpt.key());
         Optional<Gap> reported = among ? Optional.of(loss) : loss.within(after, limit);
         boolean isPassed = !among || (end.isAfter(after) && !end.isAfter(limit));
-        // A loss between two ids without room for others belongs to the page with the next event.
+        // A full page normally leaves the gap to the next page. But if the gap ends at or below `seen`, the next page
+        // would begin after it, so this page must take it. The exception is a gap whose two ends are equal: that
+        // belongs to the page with the next event.
         boolean isBelow = !end.isAfter(seen) && loss.from().isBefore(loss.to());
         if (reported.isPresent() && isPassed && (isBelow || hasRoom())) {
             gaps.add(reported.get());

@@ -43,6 +43,7 @@ final class ForwardRead {
             switch (reader.read(lease.cycle(file), index)) {
                 case EXCERPT -> {
                     index++;
+                    // The second argument is true for the archive's very first excerpt.
                     if (page.take(reader.excerpt(), file == 0 && index == 1)) {
                         resumeFile = file;
                         // The next page may have to go on inside a block.
@@ -61,17 +62,22 @@ final class ForwardRead {
         if (read.events().count() > 0) {
             lease.marks().readThrough(read.events().last(), new ExcerptAddress(lease.cycle(resumeFile), resumeIndex));
         }
+        // Remember where this page ended, so that a reader who continues needs no search.
         return read;
     }
 
     /** Continues when no excerpt is found: after the hole if the file has more, and otherwise in the next file. */
     private void leave() {
         boolean newest = lease.isNewest(file);
+        // beforeNextFile is the event that the next file's waypoint names as its predecessor. It is null if that
+        // waypoint is unreadable, or if this is the newest file, which the loop never reads beyond its end.
         Position beforeNextFile = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
         // The file has really ended if the next one begins right after the last event that was seen. Otherwise look for
         // more excerpts after a hole.
         if (beforeNextFile == null || beforeNextFile.isAfter(page.seen()) || page.isAfterHole()) {
             long count = lease.count(file);
+            // The file has really ended if that event was seen, and no hole is pending. Otherwise the library may have
+            // taken damage for the end. Ask the file's index if there are more excerpts, and jump to a readable one.
             if (index < count) {
                 lease.damaged(file, "excerpts from " + index + " on can't be read");
                 page.passedHole();
@@ -81,6 +87,7 @@ final class ForwardRead {
                     return;
                 }
             }
+            // Without the next file's waypoint, nothing shows that this file was complete, so assume a hole.
             if (beforeNextFile == null) {
                 page.passedHole();
             }

@@ -50,6 +50,9 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                     && reader.excerpt().isWaypoint()) {
                 ArchiveTotals before = new ArchiveTotals();
                 before.read(reader.excerpt(), 0);
+                // Three cases. For the oldest file, everything that its waypoint counts is missing. If a later file's
+                // waypoint names another predecessor than ours, files are missing in between. Otherwise nothing is
+                // missing, but a sweep may have shrunk the previous file since this waypoint recorded its size.
                 if (file == first) {
                     missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned))
                             .and(new ArchiveTotals(), before, pruned);
@@ -84,7 +87,13 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         return List.copyOf(removed);
     }
 
-    /** Adds the events that are missing between the end of one file, {@code held}, and the start of the next. */
+    /**
+     * Adds the events and bytes that are missing between two files.
+     *
+     * @param held the totals at the end of the earlier file
+     * @param next the totals at the start of the later file
+     * @param pruned the totals of everything that was pruned; missing events beyond these count as lost
+     */
     private MissingFiles and(ArchiveTotals held, ArchiveTotals next, ArchiveTotals pruned) {
         long accounted = Math.max(held.sum(StripeCount::events), pruned.sum(StripeCount::events));
         return new MissingFiles(
@@ -95,10 +104,12 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
                 removed);
     }
 
+    /** Adds bytes that the totals count, but that a sweep has freed. */
     private MissingFiles freed(long more) {
         return new MissingFiles(events, bytes + more, unasked, earliest, removed);
     }
 
+    /** This with another oldest event. */
     MissingFiles from(Position first) {
         return new MissingFiles(events, bytes, unasked, first, removed);
     }

@@ -58,6 +58,7 @@ public final class OpenFiles {
         synchronized (opening) {
             cycles = found;
             rewrites++;
+            // Forget which files have the library's end mark, because the replaced ones may lack it.
             folder.endedBelow(RollFiles.NONE);
             publish.run();
             retire();

@@ -78,6 +78,7 @@ public final class PageStart {
 
     /** Adds something that can't be read. */
     public void addHole() {
+        // Adds something that can't be read. Its ids are unknown, so it counts as lying within the range.
         group.add(new Candidate(before.previous(), 0, null));
     }
 
@@ -97,6 +98,8 @@ public final class PageStart {
     }
 
     private boolean take(Block block) {
+        // No event of this block can join the page. Its last id is enough to decide if more follows, so the block isn't
+        // decompressed. The weight 1 only says that this is an event.
         if (isFull() || block.last().isBefore(from)) {
             return take(block.last(), 1);
         }
@@ -112,6 +115,7 @@ public final class PageStart {
     /** Counts an event, or a hole if the weight is 0. Returns true if the search is over. */
     private boolean take(Position id, long weight) {
         boolean inRange = id.compareTo(from) >= 0;
+        // The page is full, and the range has something older, so another page is needed.
         if (isFull() && inRange) {
             more = true;
             return true;
@@ -121,6 +125,7 @@ public final class PageStart {
             bytes += weight;
             first = id;
         }
+        // An event below the range ends the search. A hole there doesn't, because its position is uncertain.
         return weight > 0 && !inRange;
     }
 }

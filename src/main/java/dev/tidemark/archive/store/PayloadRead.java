@@ -44,7 +44,8 @@ public final class PayloadRead {
                 && reader.read(start.cycle(), index) == Found.EXCERPT) {
             Excerpt excerpt = reader.excerpt();
             boolean isNew = excerpt.compareKey(seen) > 0;
-            // Stop at events beyond the limit, and at anything else but a waypoint that shows no missing events.
+            // Stop at events that reach beyond the limit. Of the other excerpts, only a waypoint may be passed, and
+            // only if its key is no later than the last event seen; a later key means that events are missing.
             if (excerpt.hasEvents() ? excerpt.compareKey(limit) > 0 : isNew || !excerpt.isWaypoint()) {
                 break;
             }

@@ -36,7 +36,7 @@ public final class Pruning {
     /** Totals before the oldest file that stays; null if all files stay. */
     private final @Nullable ArchiveTotals cut;
 
-    /** See {@link #next()}. */
+    /** Time of the last event in the oldest file that stays; {@link Position#MAX} if that is the newest file. */
     private final Position next;
 
     private final MissingFiles missing;
@@ -105,22 +105,31 @@ public final class Pruning {
         // The totals before the oldest file that may stay.
         ArchiveTotals start = new ArchiveTotals();
         int first = 0;
+        // Each turn asks if the archive may begin with `file`, that is, if all files before it can go. `first` is the
+        // oldest file that stays so far, `start` has the totals before it, and `left` is the size of what stays.
         for (int file = 0; file < lease.files(); file++) {
             ArchiveTotals before = totalsBefore(lease, file);
+            // The archive can't begin with a file whose first waypoint is unreadable, because the marker needs those
+            // totals. Nor can it begin right after the record of a loss. Such a file goes or stays with the previous.
             if (before == null || (file > 0 && endsWithLoss(lease, file - 1))) {
                 continue;
             }
             if (file > 0) {
                 Position newest = rule.newestTime(lease.cycle(file - 1), before.last);
+                // `ends` is the size of the files from `first` up to the one before `file`, as a sum of end offsets. If
+                // the size limit may decide about a single file, measure that file, because a sweep may have shrunk it.
                 long ends = first == file - 1 && left > bytesMax
                         ? lease.end(first, rule, start, before)
                         : before.earlierBytes - start.earlierBytes;
                 long rest = left - DiskUse.ofFiles(ends, file - first);
-                // A large long file stays until the other files fill nine tenths of the limit.
+                // A long file may hold most of the history. With a limit of 100 MB, removing a long file of 90 MB would
+                // leave almost nothing. So a long file above a tenth of the limit stays until the other files fill nine
+                // tenths.
                 boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
                         && ends - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
                         && rest < bytesMax / 10 * 9;
                 boolean tooLarge = left > bytesMax && !isEarly;
+                // Stop if these files are neither too large nor too old, or if keptMs or `through` protects them.
                 if (!(tooLarge || newest.isBefore(olderThan))
                         || !newest.isBefore(keepFrom)
                         || before.last.isAfter(through)) {

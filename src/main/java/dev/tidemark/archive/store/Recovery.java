@@ -44,7 +44,10 @@ public final class Recovery {
     /** Greatest distance between two waypoints, give or take a slice. */
     static final int WAYPOINT_EVERY = 8_192;
 
-    /** Distance from the end that recovery reads: everything that may lack its fsync, and one waypoint before that. */
+    /**
+     * Distance from the end that recovery reads. It covers everything that may lack its fsync, and enough before that
+     * to include a waypoint. Recovery needs a waypoint, because only that has the totals of the whole archive.
+     */
     public static final int WINDOW = UNFORCED_MAX + WAYPOINT_EVERY + 2 * Limits.SLICE_EVENTS_MAX;
 
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
@@ -55,7 +58,10 @@ public final class Recovery {
     private final FileRewrite rewrite;
     private final Position through;
     private final Position knownForced;
-    /** The last result of reading a file's end. */
+    /**
+     * The reason why {@link #readOn} has last stopped: NOTHING at an apparent end of the file, and DAMAGED at an
+     * excerpt that is damaged or must not be there.
+     */
     private Found stop = Found.NOTHING;
 
     /**
@@ -85,18 +91,23 @@ public final class Recovery {
     ArchiveTotals run(@Nullable ArchiveTotals marker) {
         try {
             Disk.deleteTree(folder.path().resolve(FileRewrite.DIRECTORY));
+            // Rename the files whose headers would stop the queue library.
             folder.tidy(blockBytes);
 
+            // Each turn examines the newest file. If that has nothing usable, it is renamed, and the next turn takes
+            // the file before it.
             while (true) {
                 int[] cycles = folder.cycles();
                 if (cycles.length == 0) {
                     return Pruning.withoutFiles(folder.path());
                 }
                 int newest = cycles[cycles.length - 1];
+                // Try three ways, the cheapest first. The first two return null at any doubt.
                 ArchiveTotals end = marker == null ? null : unchanged(newest, marker);
                 end = end == null ? whole(newest) : end;
                 end = end == null ? check(newest, marker) : end;
                 if (end != null) {
+                    // The end of a clean stop was fsynced then. Any other end may exist only in the page cache.
                     if (marker == null || !isSame(marker, end)) {
                         force(folder.cycles());
                     }
@@ -110,11 +121,14 @@ public final class Recovery {
 
     /** A shortcut: returns the end of the last clean stop if the newest file clearly ends there, and otherwise null. */
     private @Nullable ArchiveTotals unchanged(int cycle, ArchiveTotals marker) {
+        // The marker must name this file. A single excerpt would be only the file's waypoint, which check() handles.
         if (marker.cycle != cycle || marker.count < 2) {
             return null;
         }
         try (FileChannelReader reader = new FileChannelReader(folder, marker, blockBytes / 4)) {
             ArchiveTotals end = marker.copy();
+            // The marker has no file offset. verifiedEnd() finds it, and throws Unclear unless the file ends as
+            // expected. The reader's last argument, a quarter of a mapping, is the greatest size of an excerpt.
             end.end = reader.verifiedEnd();
             return end;
         } catch (FileChannelReader.Unclear unclear) {
@@ -160,12 +174,15 @@ public final class Recovery {
             RollFileReader reader = queue.borrow();
             long indexed = reader.count(cycle);
             ArchiveTotals end = find(reader, cycle, indexed, marker);
-            // The end is good if the forward read, the index, the backward read and the header all agree on it.
+            // The end is good if four sources agree. The forward read has found all excerpts that the index counts. It
+            // has stopped at the file's end, not at damage. The library's backward search finds the same last excerpt.
+            // And the header points to no later one.
             boolean good = end.count >= indexed
                     && stop == Found.NOTHING
                     && reader.lastFromEnd(cycle) == end.count - 1
                     && !headerIsAhead(file, reader, end);
             boolean onlyWaypoint = end.count == 1 && end.sinceWaypoint == 0;
+            // A file without an excerpt after its first waypoint adds nothing to the archive.
             if (end.count == 0 || onlyWaypoint) {
                 reader.close();
                 folder.moveAside(file, good ? ArchiveFolder.EMPTY : ArchiveFolder.DAMAGED);
@@ -173,6 +190,7 @@ public final class Recovery {
             }
             if (!good) {
                 LOG.warn("{} is good up to its excerpt {}, {}; the rest isn't used", file, end.count, end.last);
+                // Copy the good prefix into a new file. `true` keeps the old file beside it, as `.damaged`.
                 rewrite.keep(reader, end, true);
             }
             reader.close();
@@ -189,8 +207,10 @@ public final class Recovery {
     private static boolean headerIsAhead(Path file, RollFileReader reader, ArchiveTotals end) throws IOException {
         try (FileChannel channel = FileChannel.open(file)) {
             RollFileHeader header = new RollFileHeader(channel);
+            // The header's last offset may also point to a page of the index, which lies between the excerpts.
             boolean offsetIsAhead = header.lastOffset() >= end.end && !header.isPage(header.lastOffset());
-            // The end of a damaged excerpt isn't known.
+            // The comparison of offsets needs the end of the last excerpt. That is known only if the excerpt is
+            // readable, so the result is false otherwise.
             return end.count > 0
                     && (offsetIsAhead || header.lastKnown() >= end.count)
                     && reader.read(end.cycle, end.count - 1) == Found.EXCERPT;
@@ -198,10 +218,12 @@ public final class Recovery {
     }
 
     /**
-     * Reads forward to the file's end. Starts at the marker of a clean stop if that is valid, otherwise before the last
-     * waypoint that must have been fsynced, and otherwise at the file's start.
+     * Reads forward to the file's end, and returns the totals there.
+     *
+     * @param indexed the number of excerpts according to the file's index
      */
     private ArchiveTotals find(RollFileReader reader, int cycle, long indexed, @Nullable ArchiveTotals marker) {
+        // If the last excerpt of the clean stop is still there, its totals are known. Read on from there.
         if (marker != null
                 && marker.cycle == cycle
                 && marker.count <= indexed
@@ -212,6 +234,10 @@ public final class Recovery {
             readOn(end, reader, forced(reader, cycle, marker.count, indexed));
             return end;
         }
+        // Without a marker, the totals must come from a waypoint. Three excerpt numbers are computed backwards from the
+        // end: start <= afterStart <= forced. Everything below `forced` was fsynced, because the writer never leaves
+        // more than UNFORCED_MAX without an fsync. A waypoint lies between `afterStart` and `forced`. Reading begins at
+        // `start`, one slice earlier, which leaves room to skip damage at that point.
         long forced = reader.back(cycle, indexed, UNFORCED_MAX);
         // Step back far enough that a waypoint lies between this point and `forced`.
         long afterStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
@@ -223,6 +249,7 @@ public final class Recovery {
         ArchiveTotals end = new ArchiveTotals();
         end.cycle = cycle;
         end.count = Math.max(0, start);
+        // No waypoint was readable, so the totals are incomplete. Read the whole file, which begins with one.
         if (!readOn(end, reader, forced) && start > 0) {
             end = new ArchiveTotals();
             end.cycle = cycle;
@@ -232,8 +259,9 @@ public final class Recovery {
     }
 
     /**
-     * Number of excerpts that are known to be fsynced: {@code least}, or more if {@link #knownForced} or {@link
-     * EarlierDays} show that.
+     * The number of excerpts at the file's start that are known to be fsynced. That is at least {@code least}. Two
+     * things can show more: an event at or below {@link #knownForced}, and in a long file an event of a later day,
+     * because each day begins with an fsync.
      */
     private long forced(RollFileReader reader, int cycle, long least, long indexed) {
         if (knownForced.equals(Position.ZERO) && !folder.rule().allowsLongFiles()) {
@@ -241,6 +269,7 @@ public final class Recovery {
         }
         EarlierDays days = new EarlierDays(folder.rule(), cycle);
         long[] known = {least};
+        // The function always returns false, so find() visits every readable excerpt from `least` on.
         var unused = reader.find(cycle, least, indexed, excerpt -> {
             if (excerpt.hasEvents() && excerpt.compareKey(knownForced) <= 0) {
                 known[0] = reader.number() + 1;
@@ -265,6 +294,7 @@ public final class Recovery {
             stop = reader.read(end.cycle, end.count);
             if (stop == Found.EXCERPT) {
                 Excerpt excerpt = reader.excerpt();
+                // Stop at an intact excerpt too if its id doesn't rise, or lies above anything that was published.
                 if (!excerpt.mayFollow(end.last) || excerpt.compareKey(through) > 0) {
                     stop = Found.DAMAGED;
                     return totalsKnown;
@@ -272,6 +302,9 @@ public final class Recovery {
                 end.read(excerpt, reader.end());
                 totalsKnown |= excerpt.isWaypoint();
             } else {
+                // Find the next excerpt: the following one after a bad CRC, or through the index if the chain of
+                // lengths is broken. Skip there only if all damage lies in the fsynced part. Otherwise the file ends
+                // here.
                 long next = stop == Found.DAMAGED ? end.count + 1 : reader.jump(end.cycle, end.count, forced);
                 if (next < 0 || next > forced) {
                     return totalsKnown;
@@ -319,6 +352,8 @@ public final class Recovery {
                     && reader.excerpt().compareKey(to.last) == 0;
             if (there) {
                 to.end = reader.end();
+                // Rewrite the file only if the failed write has left something after `to`. `false` drops the old file,
+                // unless it has holes.
                 if (reader.read(to.cycle, to.count) != Found.NOTHING || reader.count(to.cycle) != to.count) {
                     rewrite.keep(reader, to, false);
                 }

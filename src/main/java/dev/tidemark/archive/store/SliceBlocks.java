@@ -52,7 +52,10 @@ final class SliceBlocks {
 
     private final BlockWriter writer;
     private final List<Piece> pieces = new ArrayList<>();
-    /** The events that are in no piece yet. The writer has the first of them. */
+    /**
+     * The events that are in no piece yet. The first {@code writer.count()} of them are already in the writer, for the
+     * block that is being built.
+     */
     private final Deque<Slice> rest;
 
     private final int blockBytes;
@@ -88,6 +91,8 @@ final class SliceBlocks {
             int i = slice.from() + taken;
             while (i < slice.to()) {
                 Block block = kept.isEmpty() ? null : kept.get(i);
+                // The event begins a block that was compressed for the live log, and the slices have all of that
+                // block's events. End the block that is being built, and use the existing one as it is.
                 if (block != null && follows(block)) {
                     finish();
                     pieces.add(new Piece(take(block.count()), block));
@@ -135,6 +140,7 @@ final class SliceBlocks {
         return null;
     }
 
+    /** Removes the first {@code count} events from {@link #rest}, and returns them. */
     private List<Slice> take(int count) {
         List<Slice> taken = new ArrayList<>();
         for (int left = count; left > 0; ) {
@@ -149,6 +155,7 @@ final class SliceBlocks {
         return taken;
     }
 
+    /** Adds an event to the block that is being built. An event that is too large for a block becomes its own piece. */
     private void add(Chunk chunk, int i) {
         if (!BlockWriter.takes(chunk.payloadLength(i), chunk.type(i), chunk.extras(i))) {
             finish();
@@ -161,6 +168,7 @@ final class SliceBlocks {
         }
     }
 
+    /** Turns the events in the writer into a piece: a block, or single excerpts if there are too few. */
     private void finish() {
         int count = writer.count();
         if (count > 0) {

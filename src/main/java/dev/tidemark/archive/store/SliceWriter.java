@@ -49,6 +49,7 @@ final class SliceWriter {
     private final OpenFiles files;
     private final Archive archive;
     private final ArchiveFolder folder;
+    // The totals after the last excerpt that was written, and after the last that was fsynced.
     private ArchiveTotals appended = new ArchiveTotals();
     private ArchiveTotals forced = new ArchiveTotals();
 
@@ -56,7 +57,7 @@ final class SliceWriter {
     private final TreeSet<Integer> touched = new TreeSet<>();
 
     private boolean directoryTouched;
-    /** Distance that was appended since the last fsync, see {@link dev.tidemark.archive.format.Excerpt#span}. */
+    /** Number of events appended since the last fsync. An excerpt without events counts as one. */
     private long unforced;
     /** Cycle of a file that has the index for blocks, or {@link RollFiles#NONE}. */
     private int knownForBlocks = RollFiles.NONE;
@@ -87,7 +88,7 @@ final class SliceWriter {
         return forced.copy();
     }
 
-    /** Appends slices, see {@link ArchiveAppender#append}. */
+    /** Appends events with rising ids, all of one day or hour. Nothing is fsynced yet. */
     void append(List<Slice> slices) throws IOException {
         int events = 0;
         Position first = Position.ZERO;
@@ -104,6 +105,8 @@ final class SliceWriter {
         check(slices, events, cycle);
         List<Piece> pieces = archive.writesBlocks() ? SliceBlocks.of(slices) : List.of(new Piece(slices, null));
         long bytes = pieces.stream().mapToLong(Piece::bytesMax).sum();
+        // The slice belongs to a later day than the newest file, but may be appended there, which makes a long file.
+        // begin() first raises the stored format, so that older releases refuse the directory.
         if (cycle != appended.cycle && newestTakes(first, events, bytes)) {
             archive.longFiles().begin();
             cycle = appended.cycle;
@@ -126,6 +129,7 @@ final class SliceWriter {
             return false;
         }
         FileBounds bounds = archive.longFiles().of(files.stream());
+        // Long files must be allowed, and the slice must fit the file's limits of days, bytes and excerpts.
         return bounds.allowsLongFiles()
                 && first.ms() < bounds.spanEndMs(folder.files().startMs(appended.cycle))
                 && appended.end - RollFileHeader.FIRST_EXCERPT_AT + bytes <= bounds.bytes()
@@ -195,9 +199,11 @@ final class SliceWriter {
         return new ArchiveException(ArchiveException.Kind.SLICE_REFUSED, message);
     }
 
-    /** Appends missing ordinals, see {@link ArchiveAppender#appendMissing}. */
+    /** Appends a record for ordinals without events: lost ones, whose gap is given, or void ones. */
     void missing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through) throws IOException {
         Position at = appended.last;
+        // The record goes into the file of the last event. If there is no event yet, the gap's own range chooses the
+        // file: its end, or its start if the end is open.
         Position time = at.equals(Position.ZERO) ? Position.max(after, firstTime(through)) : at;
         prepare(cycleWithoutEvent(time), at, 1, ExcerptCodec.MISSING_BYTES, files.reserveBytes());
         try (FileLease lease = files.lease()) {
@@ -207,7 +213,7 @@ final class SliceWriter {
         appended.missing(stripe, ordinals, lost);
     }
 
-    /** Marks a hole, see {@link StreamArchive#appendHole}. */
+    /** Appends a waypoint that stands for unreadable events up to a position, in a copy of a damaged archive. */
     void hole(Position through) throws IOException {
         prepare(
                 cycleWithoutEvent(appended.last.equals(Position.ZERO) ? through : appended.last),
@@ -223,9 +229,10 @@ final class SliceWriter {
         appended.sinceWaypoint = 0;
     }
 
-    /** Appends a checkpoint, see {@link ArchiveAppender#appendProducers}. */
+    /** Appends a checkpoint with all remembered requests of producers, and leaves {@code reserveBytes} free. */
     void producers(Map<Integer, List<StoredRequest>> requests, long reserveBytes) throws IOException {
         List<ProducerCheckpoint.Part> parts = ProducerCheckpoint.parts(requests);
+        // The queue library adds up to 8 bytes to each excerpt, for its length and padding.
         long bytes = parts.stream().mapToLong(part -> part.bytesMax() + 8).sum();
         Position at = appended.last;
         prepare(cycleWithoutEvent(at), at, parts.size(), bytes, reserveBytes);
@@ -239,6 +246,7 @@ final class SliceWriter {
         }
     }
 
+    /** The end of a gap as a time that can choose a file; {@link Position#ZERO} if that end is open. */
     private static Position firstTime(Position through) {
         return through.equals(Position.MAX) ? Position.ZERO : through;
     }
@@ -254,7 +262,7 @@ final class SliceWriter {
         return Math.max(folder.rule().cycleFor(id, archive.wallMs()), files.newestCycle());
     }
 
-    /** See {@link ArchiveAppender#sliceEnd}. */
+    /** The last position that may be in the same slice as {@code first}: the end of its day or hour. */
     Position sliceEnd(Position first) {
         return folder.rule().last(cycleFor(first));
     }
@@ -276,10 +284,14 @@ final class SliceWriter {
         } else {
             checkIndex(cycle, appended.count + excerpts + 1);
         }
+        // beginsDay is true if the next excerpt is of a later day than the last event, but stays in the same file.
         boolean beginsDay = !rolls && folder.rule().isLong(folder.rule().lastCycleOf(cycle, appended.last), key);
+        // Recovery examines only the end of the newest file, and trusts a long file's earlier days. So fsync before a
+        // new file or day, and before the unsynced part would exceed what recovery reads.
         if (rolls || beginsDay || unforced + excerpts > Recovery.UNFORCED_MAX) {
             force();
         }
+        // The argument asks for the finer index in a new file, which both blocks and long files need.
         files.reopenForWriting(
                 archive.writesBlocks() || archive.longFiles().of(files.stream()).allowsLongFiles());
         try (FileLease lease = files.lease()) {
@@ -291,6 +303,7 @@ final class SliceWriter {
             }
             touched.add(cycle);
             if (rolls) {
+                // The queue library writes an end mark into the previous file, so that needs an fsync too.
                 if (appended.cycle != RollFiles.NONE) {
                     touched.add(appended.cycle);
                 }
@@ -313,6 +326,7 @@ final class SliceWriter {
      * causes a rewrite of the whole file.
      */
     private void checkIndex(int cycle, long excerpts) throws IOException {
+        // The file is far below the limit even with the finer index, so its header needn't be read.
         if (excerpts < RollFileHeader.INDEX_ENTRIES_MAX * RollFileHeader.SPACING_OF_BLOCKS / 2) {
             return;
         }

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 public final class SmallArchive {
     private final Generation generation;
     private final byte[] bytes;
+
+    /** The offset in {@link #bytes} at which each excerpt ends. */
     private final int[] ends;
+
     private final ArchiveView view;
 
     private SmallArchive(Generation generation, byte[] bytes, int[] ends, ArchiveTotals totals) {
@@ -85,26 +88,26 @@ public final class SmallArchive {
         return ends.length == 0 ? nothing.get() : read.apply(new Lease());
     }
 
-    /** See {@link ArchiveReader#read}. */
+    /** Reads the oldest events with {@code after < id <= through}, as {@link ArchiveReader#read} does. */
     public ArchivePage forward(Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return read(
                 () -> lost(generation, after, Position.ZERO),
                 lease -> new ArchiveRead(lease, generation, 0).forward(after, through, eventsMax, bytesMax, sieve));
     }
 
-    /** See {@link ArchiveReader#readReverse}. */
+    /** Reads the newest events with {@code from <= id < before}, as {@link ArchiveReader#readReverse} does. */
     public ArchivePage reverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         return read(
                 () -> lost(generation, from, Position.ZERO),
                 lease -> new ArchiveRead(lease, generation, 0).reverse(before, from, eventsMax, bytesMax, sieve));
     }
 
-    /** The page of an archive whose events up to {@code through} can't be read. */
+    /** The page of an archive without excerpts. With {@link Position#ZERO} for {@code through}, it is simply empty. */
     private static ArchivePage lost(Generation generation, Position after, Position through) {
         return ArchiveRead.withoutFiles(generation, 0, after, through);
     }
 
-    /** See {@link ArchiveAppender#entryOf}. */
+    /** The entry id of the event with this ordinal above {@code after}; {@link Position#ZERO} if there is none. */
     public Position entryOf(long ordinal, Position after) {
         return read(() -> Position.ZERO, lease -> new ArchiveSearch(lease).entryOf(0, ordinal, after));
     }
@@ -159,7 +162,7 @@ public final class SmallArchive {
             }
         }
 
-        /** See {@link ArchiveAppender#appendMissing}. */
+        /** Appends a record for ordinals without events: lost ones, whose gap is given, or void ones. */
         public void missing(int cycle, OrdinalRange ordinals, boolean lost, Position after, Position through) {
             roll(cycle);
             codec.missing(0, ordinals, lost, after, through, totals.last);
@@ -167,7 +170,7 @@ public final class SmallArchive {
             totals.missing(0, ordinals, lost);
         }
 
-        /** See {@link ArchiveAppender#appendProducers}. */
+        /** Appends a checkpoint with all remembered requests of producers. */
         public void producers(int cycle, Map<Integer, List<StoredRequest>> requests) {
             roll(cycle);
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
@@ -193,6 +196,7 @@ public final class SmallArchive {
             }
         }
 
+        /** Writes a waypoint at the start, and where a folder would begin the file of a later day or hour (cycle). */
         private void roll(int cycle) {
             if (cycle > totals.cycle || out.size() == 0) {
                 totals.cycle = Math.max(cycle, totals.cycle);

@@ -26,15 +26,24 @@ public final class Splice {
     private final SmallArchive.Appender archive;
     private final Position start;
     private final Excerpt excerpt = new Excerpt();
+
+    /** True after {@link #forReaders}. */
     private boolean repeatsLosses;
-    /** The position below which checkpoints are dropped; null unless {@link #packing} was called. */
+    /**
+     * The key of the newest checkpoint of producers; older ones are dropped. Null unless {@link #packing} was called,
+     * so this field also says whether small blocks are compressed anew.
+     */
     private @Nullable Position checkpointsFrom;
 
-    /** Events that wait for their block. */
+    /** Events that were unpacked, and wait to be compressed together by {@link #flush}. */
     private ChunkBuilder waiting;
 
+    /** The roll file in which a folder would store the current excerpts. */
     private int cycle;
-    /** The end of the archive before the present part. */
+    /**
+     * The result's last event before the current part, and in the next field its last ordinal. Anything in the part up
+     * to there is an overlap, and is skipped.
+     */
     private Position known = Position.ZERO;
 
     private long knownOrdinal;
@@ -117,6 +126,8 @@ public final class Splice {
             cycle = excerpt.cycle();
         }
         long before = excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE).lastOrdinal();
+        // For example, the result ends with ordinal 70, and this part begins after 75. The part with 71 to 75 is
+        // missing. Its gap reaches to the event that the waypoint names, and is never empty.
         if (beginsPart && before > knownOrdinal) {
             flush();
             Position through = Position.max(excerpt.key(), known.next());
@@ -131,6 +142,8 @@ public final class Splice {
         }
         Block block = excerpt.block();
         boolean isSmall = block == null || (block.count() < SMALL_EVENTS && block.inflatedBytes() < SMALL_BYTES);
+        // Copy the excerpt as it is, if all its events are new and it needn't be packed. Otherwise unpack its new
+        // events, to be compressed again.
         if (excerpt.firstKey().isAfter(known) && (checkpointsFrom == null || !isSmall)) {
             flush();
             archive.copy(cycle, excerpt, true);
@@ -148,6 +161,9 @@ public final class Splice {
         OrdinalRange ordinals = excerpt.ordinals();
         boolean isNew = excerpt.compareKey(known) > 0 || ordinals.first() > knownOrdinal;
         flush();
+        // Three cases. A new record is copied. A record that overlaps the result's ordinals is cut down to the new
+        // ones. A record that the result already counts is skipped, unless readers need it: it is a loss right after
+        // the result's start. `false` then copies it without counting it again.
         if (isNew) {
             archive.copy(cycle, excerpt, true);
         } else if (ordinals.last() > knownOrdinal) {

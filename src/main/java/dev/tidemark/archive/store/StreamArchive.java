@@ -78,7 +78,10 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     private final Archive archive;
     private final StreamId id;
+
+    /** The stripe that pages name: 0, or -1 if the stream has several. */
     private final int stripe;
+
     private final ArchiveFolder folder;
     private final KnownDirectory directory;
     private final OpenFiles files;
@@ -96,6 +99,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** The end that the archive had before its newest files were lost, if any were. */
     private volatile LostEnd lostEnd;
 
+    /** An event that is known to be fsynced; see {@link #wasForcedThrough}. */
     private volatile Position knownForced = Position.ZERO;
 
     // Guarded by `writing`.
@@ -256,6 +260,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writing.lock();
         try {
             verifyFolder();
+            // Recover at the first use, if the files no longer have the published end, or if the remains of a failed
+            // write can't simply be cut off.
             if (!opened || !hasPublishedEnd() || (needsRepair && !repair())) {
                 recover();
             }
@@ -269,6 +275,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private void recover() {
         verifyFolder();
         ArchiveTotals marker = CleanClose.read(folder.path());
+        // `known` is the end that the files should have at least: the published one, or at the first use that of the
+        // last clean stop.
         ArchiveTotals known = opened ? view.end() : marker;
         ArchiveTotals found = recovery().run(marker);
         if (known != null && found.last.isBefore(known.last)) {
@@ -292,6 +300,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     private Recovery recovery() {
+        // Once the archive is open, W is known, and recovery discards events above it, which were never published.
         return new Recovery(
                 folder,
                 archive.blockBytes(),
@@ -304,6 +313,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** Adopts an end that the files really have: publishes it, and lets the writer continue there. */
     private void takeUp(ArchiveTotals end) {
         int[] cycles = folder.cycles();
+        // Publish the new end at once, with the old knowledge of missing files. The reads below need that view, and
+        // their results are then published in a second step.
         files.rewritten(cycles, () -> view = view.next(end, view.missing(), cycles.length));
         if (view.isEmpty()) {
             publish(end, MissingFiles.all(end), EndMark.NONE);
@@ -311,6 +322,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             record Ends(MissingFiles missing, EndMark mark) {}
             Function<ReaderLease, Ends> find = lease -> new Ends(
                     MissingFiles.find(lease, folder.rule(), 0, Pruning.readMarker(path())), EndMark.of(lease, end));
+            // Try ordinary file reads first, which spare opening the queue library.
             Ends ends = Objects.requireNonNullElseGet(files.readPlainly(find), () -> files.read(find));
             publish(end, ends.missing, ends.mark);
         }
@@ -357,6 +369,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writing.lock();
         try {
             try {
+                // The first test fails if files were lost. The second matters after such a loss, when the published end
+                // lies below W. If the files have the end at W again, the lost files are back, and recovery must run.
                 return !opened || (mark.isIn(folder) && (mark == markOfWatermark || !markOfWatermark.isIn(folder)));
             } catch (IOException e) {
                 throw Disk.failed("the end of the archive in " + folder + " can't be looked at", e);
@@ -412,6 +426,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     @Override
     public ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         open();
+        // A short read of the newest events tries ordinary file reads, which spare opening the queue library. A page
+        // with gaps is read again in the usual way, which also records damage.
         if (sieve == null && eventsMax <= PLAIN_EVENTS_MAX && before.isAfter(readableThrough())) {
             ArchivePage newest = files.readPlainly(lease ->
                     new ArchiveRead(lease, id.generation(), stripe).reverse(before, from, eventsMax, bytesMax, null));
@@ -523,6 +539,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             open();
             Position before = readableThrough();
+            // verify() does the repair. If it finds that files were lost as well, this write would follow the wrong
+            // end.
             if (needsRepair && !verify().equals(before)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED,
@@ -559,7 +577,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 }
                 forceSwap();
                 writer.force();
-                // An older copy may have replaced the files since the fold began.
+                // `mark` is still the end from before this fold. If the files lack it, an older copy has replaced them
+                // since the fold began, and the new events would follow a hole.
                 if (!mark.isIn(folder)) {
                     throw new ArchiveException(
                             ArchiveException.Kind.DAMAGED,
@@ -597,6 +616,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             publish(end, missing, EndMark.of(lease, end));
         }
         ArchiveTotals lost = lostEnd.totals();
+        // The archive had lost its newest files, and has now reached the old end again. Report the repair, with the
+        // number of events that had to be archived as lost on the way.
         if (lost != null && !end.last.isBefore(lost.last)) {
             archive.faults()
                     .repaired(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
@@ -630,6 +651,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             Position end = verify();
             Pruning pruning =
                     files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
+            // The requests of producers are read from the last checkpoint on. If that lies in a file that is about to
+            // go, first write and publish a new checkpoint at the archive's end. It may use the reserve of retention.
             if (hasProducers() && !view.end().producers.from().isAfter(pruning.through())) {
                 Map<Integer, List<StoredRequest>> remembered = producers();
                 change(() -> writer.producers(remembered, DiskReserve.CHANGE_BYTES));
@@ -700,6 +723,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             ArchiveTotals known = view.end();
             needsRepair = true;
+            // Run a recovery that takes `event` as both the highest W and the fsynced end. It cuts off everything
+            // later, and keeps the old files as damaged.
             ArchiveTotals found = new Recovery(
                             folder, archive.blockBytes(), archive.disk(), files.reserveBytes(), event, event)
                     .run(null);
@@ -740,7 +765,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         isSwapUnforced = true;
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
-            // The size of a long file is read from the file itself.
+            // takeUp() reads the end's fingerprint and the files' sizes again. The newest file needs that, because its
+            // offsets have changed. So does an older file that may be long, because the next day has no file. The size
+            // of a long file is read from the file itself, and the sweep may have shrunk it.
             if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
                 takeUp(end);
             }
