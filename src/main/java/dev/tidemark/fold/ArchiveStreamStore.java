@@ -124,6 +124,8 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
                 })
                 .compose(written -> {
                     found(stream);
+                    // The record is on disk. Now create the keys in Redis, and undo the record if that fails.
+                    // followsAHead() is true for the members of a spread stream other than the head.
                     return liveLog.create(record.id(), record.stripes(), RecordText.description(record))
                             .recover(failure ->
                                     record.followsAHead() ? undoNow(record, failure) : undo(record, failure));
@@ -168,6 +170,7 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
      * stream of the same name, and removes the rest later.
      */
     private Future<Void> undo(StreamRecord record, Throwable failure) {
+        // bury() writes the tombstone.
         return fold.of(record.id())
                 .exclusively(record.id(), () -> records.bury(record))
                 .transform(buried -> {
@@ -241,6 +244,7 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
 
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
+        // Close the old archive, rename its folder to that of `history`, and create the folder of `next`.
         return written(from, () -> {
             archive.verify(from);
             archive.release(from.id());
@@ -274,6 +278,7 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
 
     private Future<Void> removeNow(StreamId stream, int stripes) {
         removing.add(stream);
+        // quiet() waits until the fold has nothing under way for the stream. Then the keys go, and then the files.
         return fold.of(stream)
                 .quiet(stream)
                 .compose(quiet -> liveLog.delete(stream, stripes))

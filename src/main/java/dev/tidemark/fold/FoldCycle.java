@@ -51,6 +51,10 @@ import org.slf4j.LoggerFactory;
  * <p>The <i>safe mark</i> is the position up to which a required tier has the stream. A <i>turn</i> is the few slices
  * that a stream may fold before the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has
  * the event, or a record that the ordinal is void or lost. A <i>hole</i> is a run of missing ordinals.
+ *
+ * <p>If archive files are lost while the server runs, the archive's readable part ends below W. The fold is then
+ * <i>refolding</i>: it searches memory and Redis for the lost events, and archives them again. So the code works from
+ * {@code readableThrough()}, which otherwise equals W.
  */
 class FoldCycle {
     private static final Logger LOG = LoggerFactory.getLogger(FoldCycle.class);
@@ -141,6 +145,7 @@ class FoldCycle {
         return fold.knowsLiveLog() ? Future.succeededFuture() : trims.inspectLiveLog(fold, Position.ZERO);
     }
 
+    /** Folds slices until the archive reaches {@code target}, nothing is left, or the stream's turn is over. */
     private Future<Void> foldAll(StreamFold fold, Position target) {
         Position before = fold.archive.readableThrough();
         boolean done = before.compareTo(target) >= 0 && !fold.isRefolding();
@@ -162,12 +167,15 @@ class FoldCycle {
             if (slices.isEmpty()) {
                 return fold.isRefolding() ? endSearch(fold) : Future.succeededFuture(false);
             }
+            // Step 2. If ordinals seem lost, check Redis before recording that.
             SliceCheck check = new SliceCheck(fold, slices, List.of());
             if (check.hasLost()) {
                 return reread(fold, slices);
             }
-            // A stripe whose events have left memory may have lost its next events. The events of other stripes would
-            // then move W past that hole.
+            // If memory lacks some unfolded events, the slice came from Redis. There, one stripe may have lost its next
+            // events. The slice shows no hole then, because that stripe's part simply ends early. But the other
+            // stripes' events would move W past the lost ones, and readers would miss the gap. So check the later
+            // entries first.
             boolean mayPassHole =
                     fold.stream.stripes() > 1 && !fold.stream.snapshot().covers(fold.archive.readableThrough());
             return mayPassHole ? lookAhead(fold, slices) : write(fold, slices, check);
@@ -179,6 +187,7 @@ class FoldCycle {
      * that weren't found are archived as lost, before any newer event.
      */
     Future<Boolean> endSearch(StreamFold fold) {
+        // The range of the lost files in which no event was found.
         Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough(), Gap.Reason.LOST);
         List<Integer> stripes =
                 IntStream.range(0, fold.stream.stripes()).boxed().toList();
@@ -187,8 +196,10 @@ class FoldCycle {
         return report(fold, lost).compose(reported -> {
             lost.forEach(loss -> append(fold, loss));
             fold.archive.force();
+            // W stays where it is, because only records of losses were written.
             fold.archive.publish(nothing.from());
             fold.searched(lost);
+            // Let each keeper know, so that readers stop looking for events in that range.
             return Future.all(stripes.stream()
                             .map(s -> keepers.nothingIsLeft(
                                     fold.stream,
@@ -221,6 +232,7 @@ class FoldCycle {
             return false;
         }
         OrdinalSet accounted = fold.accounted().get(0).copy();
+        // Only adopted streams have such losses, and they have one stripe. MAX_VALUE selects all of them.
         List<Loss> records = SliceCheck.unread(fold, losses, Long.MAX_VALUE, accounted);
         if (records.isEmpty()) {
             return false;
@@ -234,6 +246,10 @@ class FoldCycle {
 
     // ---- step 1 ----
 
+    /**
+     * The next slice: from memory if that has all unfolded events, and otherwise from Redis, up to where memory begins.
+     * If Redis has nothing there, the slice comes from memory, and the check finds the hole.
+     */
     private Future<List<Slice>> take(StreamFold fold) {
         StreamSnapshot memory = fold.stream.snapshot();
         return memory.covers(fold.archive.readableThrough())
@@ -277,6 +293,7 @@ class FoldCycle {
     private Future<Boolean> reread(StreamFold fold, List<Slice> slices) {
         Position last = slices.get(slices.size() - 1).last();
         return fromRedis(fold, last).compose(again -> {
+            // Use the slice from Redis only if it has more events, and no hole any more.
             boolean fuller =
                     Slice.count(again) > Slice.count(slices) && !new SliceCheck(fold, again, List.of()).hasLost();
             return lookAhead(fold, fuller ? again : slices);
@@ -295,6 +312,8 @@ class FoldCycle {
             pages.add(reader.range(fold.stream.stripe(s), last, Position.MAX, LOOK_AHEAD));
         }
         return Future.join(pages).compose(read -> {
+            // Collect the void ordinals that later events carry, in memory or in Redis. aboveAll() gives one slice for
+            // each event.
             List<OrdinalSet> refused = new ArrayList<>();
             for (int s = 0; s < memory.size(); s++) {
                 OrdinalSet carried = new OrdinalSet();
@@ -304,6 +323,7 @@ class FoldCycle {
                 pages.get(s).result().events().forEach(event -> carried.addAll(event.voided()));
                 refused.add(carried);
             }
+            // Check the slice with these void ordinals, and collect the losses that readers can't know of yet.
             SliceCheck check = new SliceCheck(fold, slices, refused);
             List<Loss> found = new ArrayList<>(check.lostWithFiles());
             for (int s = 0; s < memory.size(); s++) {
@@ -312,6 +332,7 @@ class FoldCycle {
                             s, memory.get(s), pages.get(s).result().events()));
                 }
             }
+            // Check once more after the report. The records then get the ends that the keepers have listed for readers.
             return report(fold, found).compose(reported -> write(fold, slices, new SliceCheck(fold, slices, refused)));
         });
     }
@@ -341,8 +362,10 @@ class FoldCycle {
         }
     }
 
+    /** Steps 3 to 6: appends the slice with its records of missing ordinals, fsyncs, and publishes W. */
     private Future<Boolean> write(StreamFold fold, List<Slice> slices, SliceCheck check) {
         List<Slice> rest = slices;
+        // The archive is in id order. So write the events up to each record's position, and then the record.
         for (Loss hole : check.missing()) {
             append(fold, rest, SliceCheck.recordedAfter(hole));
             rest = Slice.after(rest, SliceCheck.recordedAfter(hole));
@@ -375,6 +398,7 @@ class FoldCycle {
     private static void append(StreamFold fold, List<Slice> slices, Position through) {
         List<Slice> part = Slice.through(slices, through);
         if (!part.isEmpty()) {
+            // forArchive() replaces erased events with blanks, so that their payloads never reach the disk.
             fold.archive.append(fold.stream.erasure().forArchive(part));
         }
     }
@@ -402,15 +426,19 @@ class FoldCycle {
     /** Trims the folded events that exceed the bounds of retention. */
     Future<Void> trim(StreamFold fold) {
         TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
+        // Entries with erased payloads must leave Redis too, even if retention would keep them.
         TrimBounds.Bounds wanted = new TrimBounds.Bounds(
                 kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
         if (fold.state() == StreamFold.State.OUT_OF_TURN) {
-            // Trim only within a turn, because the turns limit how many trims and their reads run at once.
+            // The cycle gave up its turn to wait for a shared fsync. Trim only within a turn, because the turns limit
+            // how many trims and their reads run at once.
             if (mayTrim(fold, wanted)) {
                 fold.askForAnotherTurn();
             }
             return Future.succeededFuture();
         }
+        // First index older events, if that is needed to find the trim's position. That happens a page at a time. While
+        // mayIndexMore is true, another round of indexing and trimming follows.
         return loadLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(mayIndexMore -> {
             Position below = trimBelow(fold, wanted);
             if (!fold.hasLiveBelow(below)) {
@@ -438,6 +466,7 @@ class FoldCycle {
      * limit and the fold isn't urgent, because retention batches the trims by age.
      */
     private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
+        // The third condition: the live log has more events than it should keep.
         return !fold.knowsLiveLog()
                 || wanted.keepBytes() < Long.MAX_VALUE
                 || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal()
@@ -469,6 +498,7 @@ class FoldCycle {
     long overRetained(StreamFold fold) {
         TrimBounds.Bounds wanted = bounds.of(fold.stream.settings(), clock.wallMs());
         long last = fold.stream.snapshot().lastOrdinal();
+        // The ordinals up to last - keepEvents should leave the live log. Count those that aren't archived.
         return Math.max(0, Math.min(last - wanted.keepEvents(), last) - fold.archivedOrdinal());
     }
 }

@@ -94,6 +94,7 @@ final class FoldQueue {
     private void review() {
         reviewedNs = clock.monotonicNs();
         List<Entry> withEvents = new ArrayList<>();
+        // An entry with the time MAX_VALUE had nothing to fold. Replace it if its stream has events by now.
         entries.removeIf(entry -> {
             boolean isTrim = entry.sinceMs == Long.MAX_VALUE && entry.isQueued();
             long sinceMs = isTrim ? oldestMs(entry.fold, entry.watermark) : Long.MAX_VALUE;
@@ -126,6 +127,7 @@ final class FoldQueue {
         long oldest = Long.MAX_VALUE;
         for (int i = 0; i < fold.stream.stripes(); i++) {
             StripeSnapshot memory = fold.stream.snapshot(i);
+            // If memory lacks some unfolded events, their time is unknown. The watermark's time is a lower bound.
             oldest =
                     Math.min(oldest, memory.covers(watermark) ? memory.oldestSealedMsAfter(watermark) : watermark.ms());
         }

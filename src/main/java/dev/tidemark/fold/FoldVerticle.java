@@ -101,6 +101,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     public Future<?> stop() {
         stopped = true;
         cycle.stop();
+        // The queued cycles fail at once because `stopped` is set. That releases their callers.
         queue.takeAll().forEach(this::start);
         List<Future<Void>> ends = new ArrayList<>();
         for (StreamFold fold : folds.values()) {
@@ -333,6 +334,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         });
     }
 
+    /** Lets another stream have its turn while this one's trim runs in Redis, unless too many trims run already. */
     @Override
     public void leave(StreamFold fold) {
         if (trimming.size() < trimsMax && trimming.add(fold)) {
@@ -353,6 +355,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
 
     /** Finishes a cycle: publishes its status, completes the waiting callers, and starts the next stream. */
     private void ended(StreamFold fold, AsyncResult<Position> ended) {
+        // Free the turn, unless the cycle gave it up earlier, for a trim or for an fsync.
         if (!trimming.remove(fold) && fold.state() != StreamFold.State.OUT_OF_TURN) {
             queue.ended();
         }
@@ -397,6 +400,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         int failures = fold.countFailure();
         metrics.failures.increment();
         metrics.failing.add(fold.stream);
+        // The pause doubles with each failure. Capping the shift at 10 prevents an overflow.
         long backoffNs = Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(10, failures));
         String reason = String.valueOf(cause.getMessage());
         fold.failed(clock.wallMs(), reason, clock.monotonicNs() + backoffNs, cycle.overRetained(fold));

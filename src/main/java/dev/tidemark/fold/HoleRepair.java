@@ -65,6 +65,7 @@ final class HoleRepair {
         if (!through.isAfter(from) || Slice.jsonBytes(found) > BYTES_MAX) {
             return Future.succeededFuture();
         }
+        // These events count as archived, and LiveMerge would skip them. So pretend that no ordinal is archived.
         List<OrdinalSet> none = Collections.nCopies(fold.stream.stripes(), new OrdinalSet());
         return new LiveMerge(reader, fold.stream, none, from, through)
                 .read()

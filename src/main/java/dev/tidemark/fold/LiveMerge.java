@@ -70,6 +70,8 @@ final class LiveMerge {
         return reader.range(stream.stripe(stripe), from, Position.MAX, REDIS_PAGE)
                 .compose(page -> {
                     for (Event event : page.events()) {
+                        // Skip a lost entry that a restored Redis has brought back after its ordinal was assigned
+                        // again.
                         if (stream.snapshot(stripe).losses().excludes(event.ordinal(), event.entry())) {
                             continue;
                         }
@@ -84,6 +86,7 @@ final class LiveMerge {
                                     event.ordinal());
                         }
                     }
+                    // Stop once even an event that was sorted as early as possible would lie after the slice.
                     boolean beyond = page.last().ms() - idLagMs > through.ms();
                     return page.full() && !beyond
                             ? read(stripe, page.last(), idLagMs, known)
@@ -99,6 +102,7 @@ final class LiveMerge {
         if (found.putIfAbsent(event.id(), new Found(stripe, event)) == null) {
             bytes += event.payload().length;
         }
+        // If the slice is too large, drop its newest events and lower its end, also for the stripes that follow.
         while (found.size() > Limits.SLICE_EVENTS_MAX || (bytes > Limits.SLICE_BYTES_MAX && found.size() > 1)) {
             bytes -= found.pollLastEntry().getValue().event.payload().length;
             through = found.lastKey();

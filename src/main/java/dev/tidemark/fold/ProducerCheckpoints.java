@@ -33,7 +33,11 @@ final class ProducerCheckpoints {
     private final int stripes;
     private final Map<Integer, ProducerHistory> histories = new TreeMap<>();
 
-    /** True if the histories match the archive up to W. */
+    /**
+     * True if the histories match the archive up to W. This field and {@link #ahead} give three states. Both are false
+     * while the histories must be loaded from the archive. Only {@code ahead} is true between the append of a slice and
+     * its publication. If the write fails, {@code known} stays false, so the next use loads the histories again.
+     */
     private boolean known;
     /** True if the histories will match the archive once the appended slice is published. */
     private boolean ahead;
@@ -86,6 +90,7 @@ final class ProducerCheckpoints {
         }
         boolean newFile = isNewFile(slices.get(0).first()) && archive.hasProducers();
         List<Found> found = find(slices);
+        // Nothing to do if the histories aren't loaded, and neither the slice nor a new file needs them.
         if (!known && found.isEmpty() && !newFile) {
             return;
         }
@@ -102,10 +107,12 @@ final class ProducerCheckpoints {
         }
     }
 
+    /** True if a slice that begins with this event goes to a new roll file. Also updates {@link #fileEnd}. */
     private boolean isNewFile(Position first) {
         Position before = fileEnd;
         fileEnd = archive.sliceEnd(first);
         Position watermark = archive.readableThrough();
+        // At the first slice of this process, the previous file is the one with the watermark.
         if (before.equals(Position.ZERO) && !watermark.equals(Position.ZERO)) {
             before = archive.sliceEnd(watermark);
         }
@@ -123,6 +130,8 @@ final class ProducerCheckpoints {
      * the last one.
      */
     private boolean isDue(boolean newFile, long nowMs) {
+        // In the shared queue, each slice since the last checkpoint costs a start one read. So many slices make a
+        // checkpoint due, even with few events. A slicesMax of 0 means that the archive has no such limit.
         int slicesMax = archive.checkpointSlices();
         boolean isFarBack = slicesMax > 0 && slicesSince >= slicesMax;
         if (!newFile && (!changed || (events < EVENTS_MIN && !isFarBack))) {
@@ -131,7 +140,8 @@ final class ProducerCheckpoints {
         histories.values().forEach(history -> history.expire(nowMs));
         long requests =
                 histories.values().stream().mapToLong(ProducerHistory::size).sum();
-        // A checkpoint must be small compared with the events since the last one. Less so if many slices must be read.
+        // A checkpoint must be small compared with the events since the last one: 1,000 requests need 8,000 events. If
+        // a start would have to read many slices, 1,000 events are enough.
         return newFile ? requests > 0 : events >= (isFarBack ? 1 : EVENTS_PER_REQUEST) * requests;
     }
 

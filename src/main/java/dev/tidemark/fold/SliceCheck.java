@@ -24,12 +24,21 @@ import java.util.stream.IntStream;
  * <p>A <i>hole</i> is a run of ordinals whose events are lost. The <i>free ordinal</i> is one that a stripe skips when
  * it opens, to stand for a possible loss. The fold is <i>refolding</i> while it searches for the events of lost archive
  * files.
+ *
+ * <p>Example for one stripe: the archive accounts for the ordinals up to 4, and the slice has 5, 6 and 9. Then 7 and 8
+ * are due. If event 9 marks 7 as void, the check yields two records: 7 is void, and 8 is lost.
  */
 final class SliceCheck {
     private final StreamFold fold;
     private final List<Slice> slices;
     private final Position last;
+
+    /**
+     * The ordinals that are accounted for, by stripe. At first these are the archive's. The check adds those of the
+     * slice's events, and of its records.
+     */
     private final List<OrdinalSet> accounted = new ArrayList<>();
+
     /**
      * The void ordinals that are known outside the slice, by stripe. Those that the slice's own events mark as void are
      * in {@code carried}.
@@ -109,6 +118,9 @@ final class SliceCheck {
      * @param ahead the stripe's entries after the slice
      */
     List<Loss> holesAhead(int stripe, StripeSnapshot memory, List<Event> ahead) {
+        // Find the stripe's next event after the slice: the first one in Redis, unless memory begins earlier. The
+        // ordinals up to lastOrdinal come before that event. A hole among them lies after `from`, the stripe's newest
+        // event in archive or slice, and ends at `through`.
         boolean isInMemory = ahead.isEmpty() || ahead.get(0).id().isAfter(memory.floor());
         long lastOrdinal = isInMemory ? memory.floorOrdinal() : ahead.get(0).ordinal() - 1;
         Position through = isInMemory ? memory.floor() : ahead.get(0).id().previous();
@@ -137,7 +149,7 @@ final class SliceCheck {
         Position before = fold.archive.readableThrough();
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
-            // Neighbouring ordinals of one stripe are added together.
+            // Collect runs of consecutive ordinals of one stripe, from `first` to before `next`, and add each at once.
             int stripe = chunk.stripe(slice.from());
             long first = chunk.ordinal(slice.from());
             long next = first;
@@ -154,6 +166,8 @@ final class SliceCheck {
                     next = first;
                 }
                 next++;
+                // If this event arrived before the slice's end, all lower ordinals of its stripe are due; see the class
+                // comment.
                 if (next - 1 > arrived[stripe] && !chunk.entry(i).isAfter(end)) {
                     arrived[stripe] = next - 1;
                 }
@@ -174,7 +188,8 @@ final class SliceCheck {
             if (!fold.isRefolding()
                     && last.isAfter(loss.through())
                     && !accounted.get(stripe).contains(loss.ordinals().last())) {
-                // All events up to the loss's last ordinal are in this slice or an earlier one.
+                // The slice passes the end of a known loss that isn't archived yet. So all ordinals up to the loss's
+                // last one are due now, even if the slice has no later event of this stripe.
                 arrived[stripe] = Math.max(arrived[stripe], loss.ordinals().last());
             }
         }
@@ -184,6 +199,8 @@ final class SliceCheck {
             account(stripe, accounted.get(stripe).missing(range), Loss.Kind.VOID);
         }
         missing.addAll(unread(fold, known, arrived[stripe], accounted.get(stripe)));
+        // Split each remaining run. Ordinals that aren't known as refused are lost. That call adds them to `accounted`,
+        // so the second call gets only the refused ones.
         for (OrdinalRange hole : accounted.get(stripe).missingThrough(arrived[stripe])) {
             account(stripe, refused.get(stripe).missing(hole), Loss.Kind.HOLE);
             account(stripe, accounted.get(stripe).missing(hole), Loss.Kind.VOID);
@@ -199,7 +216,11 @@ final class SliceCheck {
         List<Loss> records = new ArrayList<>();
         for (Loss loss : known) {
             if (loss.isUnread() && loss.ordinals().last() <= lastOrdinal) {
-                // Events stay in memory until they are archived, so other ordinals are void unless files were lost.
+                // An adopted stream's events stay in memory until they are archived. So an unaccounted ordinal before
+                // the loss never had an event, and is void. The exceptions are ordinals up to `verified`, whose archive
+                // files were lost.
+                // Example: the archive accounts for 1 to 5, and the loss has 8 to 9. The records say that 6 to 7 are
+                // void, and 8 to 9 lost.
                 long verified = fold.archive.verifiedOrdinal(0);
                 long first = loss.ordinals().first();
                 for (OrdinalRange range : accounted.missing(new OrdinalRange(
@@ -242,16 +263,20 @@ final class SliceCheck {
         StripeSnapshot memory = fold.stream.snapshot(stripe);
         boolean isLost = kind == Loss.Kind.HOLE;
         Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
+        // Start with the widest ends: those of the known loss, or from the archive's end when the fold began.
         Position from = known == null ? fold.startWatermark() : known.from();
-        // If the hole reaches up to the start of memory (the floor), readers of the live log were given that as its
-        // end.
+        // Without a window, a hole that ends just before memory's first event ends at memory's floor. Readers of the
+        // live log were given that end, so the record must have it too. MAX means that no end is known yet.
         Position end = isLost && !memory.hasWindow() && memory.floorOrdinal() == ordinals.last()
                 ? memory.floor()
                 : Position.MAX;
         if (known != null) {
             end = known.ordinals().contains(ordinals.last()) ? known.through() : Position.MAX;
         }
-        // Where ids rise with ordinals, the hole lies between its neighbours. Another stripe may have moved W past it.
+        // Without a window, ids rise with ordinals, so the hole lies between the stripe's event before it and the one
+        // after it. The loop searches the slice for these. The search begins at the stripe's last archived event. If
+        // the fold hasn't archived one yet, only the stream's old W is known. Another stripe may have moved that W past
+        // the hole's start, so a known loss's earlier start is preferred.
         Position below = fold.lastArchived(stripe);
         below = below.equals(fold.startWatermark()) ? Position.min(below, from) : below;
         for (Slice slice : memory.hasWindow() ? List.<Slice>of() : slices) {
@@ -266,7 +291,9 @@ final class SliceCheck {
                 }
             }
         }
-        // The record is written before the slice's last event, so a W that covers the event also covers the record.
+        // The slice has no later event of the stripe, or the stripe has a window. End the range at the slice's last
+        // event at the latest. The record is then written before that event, so a W that covers the event also covers
+        // the record.
         Position through = Position.min(end, last);
         return new Loss(stripe, Position.min(from, through.previous()), through, ordinals, kind);
     }

@@ -40,10 +40,15 @@ public final class StartupFolds {
     private final LiveLogTrimmer seams;
     private final Ports ports;
     private final Clock clock;
+
+    /** The streams that Redis hasn't been asked about yet. {@link #unfolded} has those that must be folded. */
     private final Deque<LiveStream> unseen = new ArrayDeque<>();
+
     private final Deque<LiveStream> unfolded = new ArrayDeque<>();
     private int checking;
     private int folding;
+
+    /** Number of streams that needed a fold; only the first is logged. */
     private int found;
 
     /** The actions on streams. Futures complete on the caller's context. */

@@ -63,7 +63,8 @@ public record StreamEnd(
                 .mapToObj(stripe ->
                         new Stripe(ArchivedStripes.archived(stream, archive, stripe), producers.requests(stripe)))
                 .toList();
-        // Read the newest event only if it may be a finish, or have a sequence.
+        // Read the newest event only if it may be a finish, or have a writer's sequence. A stream that is awake but not
+        // open doesn't know its finish yet.
         boolean isUnfinished =
                 stream.finish() == null && (stream.isIdle() || stream.snapshot().isOpen());
         Event newest = isUnfinished && !stream.isSequenced() ? null : ArchivedStripes.newest(archive);

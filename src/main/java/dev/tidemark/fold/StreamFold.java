@@ -191,6 +191,8 @@ final class StreamFold {
      * cached state of archive and live log is dropped. If the position is below W, a search for the lost events begins.
      */
     void verified(Position through) {
+        // Two cases need a decision on the search: the first cycle, and an archive that ends elsewhere than expected.
+        // archive.watermark() stays where it was even if files are lost.
         if (!knowsArchive() || !through.equals(archivedThrough)) {
             refoldThrough = through.isBefore(archive.watermark()) ? archive.watermark() : Position.ZERO;
         }
@@ -217,16 +219,17 @@ final class StreamFold {
      */
     List<Loss> notFound(int stripe) {
         StripeSnapshot memory = stream.snapshot(stripe);
+        // Collect the ordinals that aren't lost: archived ones, void ones, and those in memory.
         OrdinalSet there = accounted.get(stripe).copy();
         there.addAll(stream.voided(stripe));
-        // In a stripe with an acceptance window, an earlier arrival may have a higher id.
+        // With an acceptance window, an unfolded event in memory may have a lower ordinal than archived ones.
         for (Slice slice : memory.aboveAll(archivedThrough)) {
             there.addAll(slice.chunk().voided(slice.from()));
             there.add(slice.chunk().ordinal(slice.from()));
         }
-        // The gap ends after the last archived event, so that a reader at that event gets it too. The free ordinal
-        // stands for the loss that was found when the stripe opened, so a range with that ordinal also covers that
-        // loss.
+        // The gap ends at the old W, and in any case after the last archived event, so that a reader at that event gets
+        // it too. A range may include the free ordinal, which the opening has skipped for a loss at the stripe's end.
+        // That range then stands for that loss too, and its gap must reach that loss's end.
         Position end = Position.max(refoldThrough, archive.readableThrough().next());
         Position withFree = Position.max(end, memory.losses().through());
         return there.missingThrough(archive.verifiedOrdinal(stripe)).stream()
@@ -279,6 +282,8 @@ final class StreamFold {
             for (int i = slice.from(); i < slice.to(); i++) {
                 left--;
                 bytes += chunk.payloadLength(i);
+                // End a span every SPAN_EVENTS events, and at the end of each chunk. `left` counts the events still to
+                // come, so archivedOrdinal - left is the number of ordinals up to this event.
                 if (left % SPAN_EVENTS == 0 || i == chunk.count() - 1) {
                     spans.add(chunk.position(i), archivedOrdinal - left, bytes);
                     bytes = 0;
@@ -288,6 +293,7 @@ final class StreamFold {
         }
     }
 
+    /** Updates {@link #lastArchived}. Goes backwards through the slice, until each stripe's newest event is found. */
     private void recordLastArchived(Slice slice) {
         Chunk chunk = slice.chunk();
         int left = lastArchived.size();
@@ -343,6 +349,7 @@ final class StreamFold {
 
     /** True if the spans cover all folded events in the live log, or enough of them to apply the limit in bytes. */
     boolean knowsBytes() {
+        // If the live log begins after the events from before the start, the spans cover all of it.
         return bytesLearned || liveFloorOrdinal >= startOrdinal;
     }
 
@@ -402,6 +409,7 @@ final class StreamFold {
             return List.of();
         }
         List<Promise<Position>> served = takeAll(waiting);
+        // Callers that came during the cycle may need newer events, so they get the next cycle.
         waiting.addAll(takeAll(waitingForNext));
         isUrgent = false;
         return served;
@@ -437,7 +445,7 @@ final class StreamFold {
         isTurnOver = true;
     }
 
-    /** See {@link Lane#leave}. */
+    /** Reports that the cycle only waits for Redis from now on, so that the lane may start another stream. */
     void leaveLane() {
         lane.leave(this);
     }
@@ -463,6 +471,7 @@ final class StreamFold {
             return Future.succeededFuture();
         }
         forcing = force;
+        // A shared fsync waits for more folds to gather. Skip that wait if a caller or a task needs this one.
         if (isUrgent || !afterCycle.isEmpty()) {
             hurry();
         }
@@ -496,6 +505,7 @@ final class StreamFold {
 
     /** Runs a task when no cycle uses the archive. */
     void betweenCycles(Runnable task) {
+        // A cycle that waits for its stream to open doesn't use the archive, and the opening may need this very task.
         if (isRunning() && state != State.OPENING) {
             afterCycle.add(task);
             hurry();

@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A young stream's move to its folder runs on the stream's lane. So each change of a young stream is also submitted
  * on that lane, but waits for its fsync without holding the lane.
+ *
+ * <p>A young stream has a <i>row</i> in the shared queue's catalog, and may also have a folder with older events. A
+ * direct stream has a folder. To <i>bury</i> a stream is to write its tombstone.
  */
 public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     private static final Logger LOG = LoggerFactory.getLogger(StreamStore.class);
@@ -86,7 +89,10 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
         return hasChanged || (queue.catalog().has(stream) && queue.catalog().hasLost(stream));
     }
 
-    /** Runs {@link Moves#tend} for a stream, between its folds. */
+    /**
+     * Moves a young stream's events from the shared queue to its folder, if that is due. Runs between the stream's
+     * folds.
+     */
     public Future<Void> tend(StreamId stream) {
         return fold.of(stream)
                 .exclusively(stream, Executors.callable(() -> queue.moves().tend(stream)))
@@ -137,6 +143,8 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     @Override
     public Future<Void> create(CatalogEntry stream) {
         StreamRecord record = stream.record();
+        // The stream is direct unless the queue accepts it. For a young one, store the row and then create the keys in
+        // Redis. If that fails, bury the row, and remove the rest later.
         if (!queue.takes(record, stream.settings())) {
             return folders.create(stream);
         }
@@ -219,6 +227,8 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
 
     private Future<Void> removeYoung(StreamId stream) {
         FoldVerticle lane = fold.of(stream);
+        // Wait until the fold has nothing under way. Then remove the keys in Redis, any folder from a failed move, the
+        // row, and the fold's state.
         return lane.quiet(stream)
                 .compose(quiet -> liveLog.delete(stream, 1))
                 .compose(deleted -> lane.exclusively(
@@ -257,8 +267,11 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
     }
 
     /**
-     * Prepares a stream for a time without use; see {@link QueueChanges#prepareIdle}. Completes when its fold has
-     * nothing under way.
+     * Prepares a stream for becoming idle; a direct stream gets a row if it qualifies. Completes when the stream's fold
+     * has nothing under way.
+     *
+     * @param lostThrough end of a loss that no event follows, which the next opening must find again;
+     *     {@link Position#ZERO} for none
      */
     public Future<Void> prepareIdle(StreamId stream, Position lostThrough) {
         return onLane(

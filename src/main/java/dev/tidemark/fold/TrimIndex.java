@@ -69,6 +69,8 @@ final class TrimIndex {
     private void halve() {
         long start = at(0, ORDINAL);
         long width = (at(size - 1, ORDINAL) - start) / (SPANS_MAX / 2) + 1;
+        // Merge in place. Row `open` is the span being built, which begins after the ordinal `start`. The next span
+        // joins it if the result is at most `width` wide, and otherwise becomes the next open row.
         int open = 0;
         for (int next = 1; next < size; next++) {
             long joinedBytes = 0;

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Translates the bounds of retention into the position at which a stream's live log should begin. Events that were
  * folded since the start are in the {@link TrimIndex}. Earlier ones are read from Redis and added to that index. Runs
  * on the stream's lane.
+ *
+ * <p>Ordinals are summed over the stripes here, so they count the stream's events. "The start" is the fold's first
+ * cycle for the stream in this process.
  */
 final class TrimPlanner {
     private static final int PAGE = 500;
@@ -31,7 +34,8 @@ final class TrimPlanner {
         StreamSnapshot memory = fold.stream.snapshot();
         Position below = wanted.keepFrom();
         if (wanted.keepEvents() < memory.lastOrdinal()) {
-            // The last ordinal that exceeds the limit in events.
+            // The last ordinal that must go: with 1,000 events and 300 to keep, it is 700. If memory has event 701,
+            // trim exactly there. Otherwise trim after the last span that ends up to 700, which may keep a few more.
             long gone = memory.lastOrdinal() - wanted.keepEvents();
             Position firstKept = memory.positionOf(gone + 1);
             below = Position.max(
@@ -39,6 +43,7 @@ final class TrimPlanner {
                     firstKept != null ? firstKept : positionAfter(fold.spans().endingAtOrBelow(gone)));
         }
         if (wanted.keepBytes() < Long.MAX_VALUE) {
+            // Unfolded events can't be trimmed, but count towards the limit. The folded ones get the rest.
             long unfolded = memory.payloadBytesAfter(fold.archive.readableThrough());
             below = Position.max(
                     below, positionAfter(fold.spans().beyondBytes(Math.max(0, wanted.keepBytes() - unfolded))));
@@ -84,8 +89,9 @@ final class TrimPlanner {
                             for (int s = 0; s < firsts.size(); s++) {
                                 List<Event> events = firsts.get(s).events();
                                 boolean none = events.isEmpty();
-                                // Count by ordinals, because Redis's own count includes entries that aren't
-                                // acknowledged yet.
+                                // `floor` is the number of ordinals before the live log. A stripe without entries has
+                                // trimmed all that is archived. Count by ordinals, because Redis's own count includes
+                                // entries that aren't acknowledged yet.
                                 floor += none
                                         ? fold.accounted().get(s).count()
                                         : events.get(0).ordinal() - 1;
@@ -127,6 +133,8 @@ final class TrimPlanner {
         if (wanted.keepBytes() == Long.MAX_VALUE || fold.knowsBytes()) {
             return learnOldest(fold, wanted);
         }
+        // A limit in bytes needs the sizes of the newest events from before the start. Drop the spans that
+        // learnOldest() has added for those events, or their bytes would count twice.
         fold.spans().forgetThrough(fold.startOrdinal());
         return learnBytes(fold, fold.startWatermark().next(), fold.startOrdinal(), wanted.keepBytes())
                 .compose(learnt -> learnOldest(fold, wanted));
@@ -136,6 +144,8 @@ final class TrimPlanner {
     private Future<Void> learnBytes(StreamFold fold, Position before, long lastOrdinal, long left) {
         return pages(fold, stripe -> reader.rangeReverse(fold.stream.stripe(stripe), before, Position.ZERO, PAGE))
                 .compose(pages -> {
+                    // Each stripe returns its own page. All entries are known only down to the highest end of a full
+                    // page. `lowest` stays ZERO if no page is full, which means that the live log's start is reached.
                     Position lowest = Position.ZERO;
                     for (LiveLogPage page : pages) {
                         lowest = page.full() ? Position.max(lowest, page.last()) : lowest;
@@ -149,7 +159,7 @@ final class TrimPlanner {
                         return learnBytes(fold, lowest, below, left - seen.bytes);
                     }
                     if (!lowest.equals(Position.ZERO)) {
-                        // Entries below are beyond the limit, however many there are.
+                        // The limit is exceeded, so all older entries must go. One span without a size covers them.
                         fold.spans().addOldest(lowest.previous(), below, 0);
                     }
                     fold.learnedBytes();
@@ -175,6 +185,7 @@ final class TrimPlanner {
         boolean unknown = oldest == 0
                 || (wantsExactTrim && oldest > gone)
                 || oldest > fold.liveFloorOrdinal() + Math.max(PAGE, wanted.slackEvents());
+        // Also nothing to do if no event exceeds the limit in events, or if the live log has no folded event.
         if (!unknown || gone <= fold.liveFloorOrdinal() || fold.liveFloorOrdinal() >= fold.archivedOrdinal()) {
             return Future.succeededFuture(false);
         }
@@ -183,6 +194,8 @@ final class TrimPlanner {
         Position after = fold.firstLive().previous();
         return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, watermark, PAGE))
                 .map(pages -> {
+                    // All stripes' entries are known only up to the lowest end of a full page. The new span ends there,
+                    // or for an exact trim at the last event that must go.
                     Position highest = watermark;
                     for (LiveLogPage page : pages) {
                         highest = page.full() ? Position.min(highest, page.last()) : highest;

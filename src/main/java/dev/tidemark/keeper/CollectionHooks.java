@@ -25,6 +25,6 @@ public interface CollectionHooks {
      */
     Future<Void> beforeDeletion(KeeperStream source);
 
-    /** See {@link dev.tidemark.stream.Streams#collected}. */
+    /** Waits at most {@code waitMs} until a collection has all acknowledged events of its sources. Never fails. */
     Future<Collected> collected(KeeperStream collection, long waitMs);
 }

@@ -20,7 +20,10 @@ public final class FoldDemand {
         this.stream = stream;
     }
 
-    /** See {@link LiveStream#foldSoonThrough}. */
+    /**
+     * The position up to which sealed events should be folded at once; {@link Position#ZERO} for none. The fold reads
+     * it as {@link LiveStream#foldSoonThrough}.
+     */
     Position soonThrough() {
         return soonThrough;
     }
@@ -34,10 +37,14 @@ public final class FoldDemand {
     private void ask(Position through) {
         soonThrough = through;
         stream.changes.changed();
+        // stored() also alerts the uploader, because these events must be copied to the tier soon.
         stream.changes.stored();
     }
 
-    /** See {@link LiveStream#redisLacksThrough}. */
+    /**
+     * The position up to which Redis was found to lack events that this process has; {@link Position#ZERO} if it never
+     * was.
+     */
     Position redisLacksThrough() {
         return Objects.requireNonNull(redisLacksThrough.get());
     }
@@ -74,6 +81,7 @@ public final class FoldDemand {
             return Long.MAX_VALUE;
         }
         long oldestMs = snapshot.oldestMsAfter(folded);
+        // Ids may be ahead of the clock, so the newest id counts as the present time if it is later.
         return oldestMs == Long.MAX_VALUE ? 0 : Math.max(nowMs, snapshot.tail().ms()) - oldestMs;
     }
 }

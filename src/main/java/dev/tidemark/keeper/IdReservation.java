@@ -51,7 +51,13 @@ public final class IdReservation {
 
     private final Store store;
     private final Clock clock;
+
+    /**
+     * The time at which this process's ids begin after a kill. Usually that is the predecessor's limit. If the limit
+     * was far ahead and is ignored, it is about the present time, and so below {@link #furthestMs}.
+     */
     private final long startMs;
+
     /** The predecessor's limit as it was stored; {@link EventId#LAST_MS} if that time isn't plausible. */
     private final long furthestMs;
 
@@ -61,16 +67,27 @@ public final class IdReservation {
     private final boolean first;
 
     private final Stop stop;
+
+    /**
+     * Any stream may have lost its newest events before this time; 0 for no such loss. Streams that are created after
+     * the loss have {@link #lossMark} in their records, which exempts them.
+     */
     private final long lostBelowMs;
+
     private final long lossMark;
     private final LastAcknowledged acknowledged;
 
     /** True while the limit is being written. */
     private final AtomicBoolean raising = new AtomicBoolean();
 
+    /** The latest millisecond of an assigned id. */
     private final AtomicLong usedMs = new AtomicLong();
+
     private final Promise<Void> firstAttempt = Promise.promise();
+
+    /** The limit that this process has stored; 0 before the first write. */
     private volatile long limitMs;
+
     private volatile String lastError = "";
 
     /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
@@ -121,6 +138,8 @@ public final class IdReservation {
 
     /** A time above all ids that may have been assigned until now, given a stored limit that may be outdated. */
     public static long above(long writtenMs, long nowMs) {
+        // Take the later of two bounds: one more step after the stored limit, or the most that ids can be ahead of a
+        // correct clock.
         long knownMs = plausible(writtenMs, nowMs);
         return Math.max(knownMs + stepMs(knownMs, nowMs), nowMs + LEAD_MS_MAX);
     }
@@ -130,6 +149,7 @@ public final class IdReservation {
      * wrong clock has put ids far beyond that bound, they get full steps.
      */
     private static long stepMs(long fromMs, long nowMs) {
+        // With a lead of up to 2 s the step is 5 s, with 4 s it is 3 s, and from 7 s to 10 s it is STEP_MS.
         long leadMs = fromMs - nowMs;
         return leadMs > LEAD_MS_MAX + LOW_MS
                 ? AHEAD_MS
@@ -163,7 +183,8 @@ public final class IdReservation {
         }
         Position frontier = EventId.lastBefore(startMs);
         for (int i = 0; i < stripes && startMs < furthestMs; i++) {
-            // A frontier never passes the newest entry of its stream.
+            // Reached only if the predecessor's limit was ignored, so that startMs doesn't bound the old frontier. A
+            // frontier never passes the newest entry of its stream, so that entry is the bound.
             frontier = Position.max(
                     frontier, acknowledged.of(new StripeId(stream, i)).entry());
         }
@@ -186,12 +207,14 @@ public final class IdReservation {
 
     /** The frontiers that lie beyond their default: {@code stoppedMs} minus the stream's acceptance window. */
     private Map<StreamId, Position> frontiersAfter(long stoppedMs, Collection<? extends LiveStream> streams) {
+        // A stop without a list, which gives each stream's default frontier.
         Stop plain = new Stop(stoppedMs, Map.of(), true);
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (LiveStream stream : streams) {
             if (!stream.settings().arrivesInOrder() || stream.membership() != null) {
                 long windowMs = stream.settings().acceptanceWindowMs();
                 StreamSnapshot snapshot = stream.snapshot();
+                // A stream that this process never opened still has the frontier of the predecessor.
                 Position frontier = snapshot.isOpen()
                         ? snapshot.frontier()
                         : frontierAtStart(stream.id(), stream.stripes(), windowMs);
@@ -295,6 +318,8 @@ public final class IdReservation {
 
     /** Raises the limit if {@code ms} is close to it, so that appends needn't wait for the write. */
     public void raiseIfNear(long ms) {
+        // Close means less than LOW_MS, and less than half of the next step. Without the second condition, small steps
+        // would make every append write the limit.
         if (limitMs - ms < LOW_MS && limitMs - ms < stepMs(limitMs, stepsFromMs()) / 2) {
             raise(ms);
         }
@@ -336,6 +361,7 @@ public final class IdReservation {
 
     /** Begins to write the current limit again, unless a write is in progress. */
     public void rewrite() {
+        // Only a limit that was never written is raised.
         write(0, limitMs == 0);
     }
 

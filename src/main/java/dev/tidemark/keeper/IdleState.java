@@ -32,7 +32,10 @@ public final class IdleState {
         AWAKE,
         /** Idle, without keys in Redis. Only an opening can show whether events are lost. */
         IDLE,
-        /** See {@link LiveStream#isIdleAndWhole}. */
+        /**
+         * Idle, without keys in Redis, and no loss is suspected. Reads can trust the archive without opening the
+         * stream.
+         */
         IDLE_WHOLE,
         /** An adopted stream, until the start wakes it. */
         IDLE_ADOPTED,
@@ -112,7 +115,10 @@ public final class IdleState {
     /** The newest event when the stream became idle. */
     public volatile Position last = Position.ZERO;
 
-    /** See {@link LiveStream#idleTail}. {@link IdleTails} writes. */
+    /**
+     * The newest events of an idle stream, if a reader has fetched them lately; otherwise empty. {@link IdleTails}
+     * writes.
+     */
     public volatile List<Slice> tail = List.of();
 
     /** The last removal of the stream's keys, which may be in progress. */

@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A stream's keys are removed from Redis only when the archive has all its events, and are restored before it opens.
  * So missing keys mean a loss only for a stream that the registry in Redis still lists. Any thread.
+ *
+ * <p>A young stream has a <i>row</i>: its entry in the catalog of the shared queue, which {@link YoungStreams} reads.
+ * The <i>registry</i> is the list of awake streams in Redis. {@link IdleState} explains the states.
  */
 public final class IdleStreams {
     /** The keys of streams in Redis. */
@@ -77,9 +80,10 @@ public final class IdleStreams {
     private final ReferenceQueue<KeeperStream> cleared = new ReferenceQueue<>();
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
 
-    /** See {@link #leaveDiskAfter}. */
+    /** The age at which archive files leave the disk, and remain only in the tier. */
     private volatile long onDiskMsMax = Units.NONE;
 
+    /** The setting {@code archive.file_bytes}. */
     private volatile long fileBytes;
 
     /** Creates the idle streams of a directory, and attaches them to it. At first, all young streams are idle. */
@@ -137,6 +141,8 @@ public final class IdleStreams {
     KeeperStream find(StreamName name) {
         AtomicReference<@Nullable KeeperStream> found = new AtomicReference<>();
         forgetCleared();
+        // compute() is atomic, so concurrent look-ups get the same object. Reuse the object that somebody still holds.
+        // Otherwise create one from the stream's row.
         handles.compute(name.value(), (same, before) -> {
             KeeperStream held = before == null ? null : before.get();
             if (held != null && !held.isDeleted()) {
@@ -170,7 +176,8 @@ public final class IdleStreams {
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.finished(finish);
         idleState.last = stored.last();
-        // Whole means that no loss is suspected, so that reads can trust the archive without opening the stream.
+        // Whole means that no loss is suspected, so that reads can trust the archive without opening the stream. A loss
+        // of the whole shard doesn't count if the stream is finished, or has an event from after that loss.
         boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
         State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
@@ -234,8 +241,10 @@ public final class IdleStreams {
         synchronized (this) {
             idleState.changes++;
         }
-        // If a keeper has just made the stream idle, it closes the stream before it handles this opening. A stream that
-        // is storing a loss isn't opened: its opening waits for this change, and it has its keys and can't become idle.
+        // A young stream is opened first, so that Redis has its keys during the change. If a keeper has just made the
+        // stream idle, it closes the stream before it handles this opening.
+        // The exception is a stream whose opening is storing a loss. That opening waits for this very change, so
+        // waiting for it would be a deadlock. Such a stream has its keys, and can't become idle.
         Future<Void> open = young.has(id) && !stream.published(0).isStoringLoss
                 ? directory.keepers.open(stream)
                 : Future.succeededFuture();
@@ -297,12 +306,16 @@ public final class IdleStreams {
         KeeperStream stream = Objects.requireNonNull(find(name));
         State found = State.AWAKE;
         if (stream.idleState().state().lacksKeys()) {
-            // The registry may be lost later. So if the last acknowledgement isn't known exactly, the stripe itself
-            // remembers whether the registry has listed it.
+            // After a crash of the machine, the stored acknowledgements may be incomplete. Only the registry then shows
+            // that the stream was awake, and Redis may lose the registry before the stream opens. So copy the fact to
+            // the data directory: mark the acknowledgement of a listed stream as uncertain.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
                 last.certain(!isRegistered || ids.isCleanStart());
             }
+            // An unlisted stream was probably idle, and its opening may restore the keys. But an uncertain
+            // acknowledgement shows that an earlier start found it awake. Missing keys may be a loss then, which
+            // restoring them would hide.
             if (!isRegistered) {
                 found = last.isCertain() ? State.FOUND_UNCHECKED : State.FOUND_UNREGISTERED;
             }
@@ -338,7 +351,10 @@ public final class IdleStreams {
         directory.stored(stream);
     }
 
-    /** See {@link IdleState#restoreKeys}. */
+    /**
+     * Restores the keys in Redis of a stream that was idle, as if all events up to the watermark had been trimmed.
+     * Called before each opening.
+     */
     Future<Void> restoreKeys(KeeperStream stream, Position watermark) {
         IdleState idleState = stream.idleState();
         State state = idleState.state();
@@ -355,6 +371,7 @@ public final class IdleStreams {
                             "too many streams are in use for this heap; try again soon, or start the server with a larger -Xmx")
                     .with("stored", Problem.Stored.NO.text()));
         }
+        // Wait for the last removal of the keys, whatever its outcome, so that it can't hit the restored ones.
         return directory
                 .callers
                 .here(idleState.removal)
@@ -389,7 +406,8 @@ public final class IdleStreams {
      */
     private void scheduleWakeUp(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
-        // Lost events may be newer than the last stored one, and lifetimes must count from them.
+        // Lost events may be newer than the last stored one. Lifetimes count from the latest time that they may have
+        // had, so that a loss never ends a stream early.
         long lostMs = stored.finish() == null ? Math.max(newest.ms(), ids.lostBelowMs(stored.record()) - 1) : 0;
         long lastMs = Math.max(stored.last().ms(), lostMs);
         long endsMs = Math.min(
@@ -404,10 +422,13 @@ public final class IdleStreams {
                         Lifetimes.after(
                                 stored.oldestOnDiskEndsMs(),
                                 stored.record().id().name().isJournal() ? Units.NONE : onDiskMsMax)));
+        // Events may also reach the age at which they are erased.
         dueMs = Math.min(dueMs, agesAtMs(stored, settings));
+        // MAX_VALUE means that there is only the newest file, which is never pruned.
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (isTooLarge) {
-            // Retention may have had to keep a long file in spite of the size limit. Waking at once wouldn't help then.
+            // An archive over its size limit usually wakes the stream at once (time 0). But if retention has just run,
+            // it may have had to keep a long file. Waking at once would then repeat forever, so wait some hours.
             boolean mayWait = bounds.allowsLongFiles() && isPruned;
             dueMs = Math.min(dueMs, mayWait ? directory.clock.wallMs() + TOO_LARGE_AGAIN_MS : 0);
         }
@@ -421,6 +442,7 @@ public final class IdleStreams {
      * which is never pruned.
      */
     private static long oldestEndsMs(YoungStreams.Young stored, StreamSettings settings, FileBounds bounds) {
+        // The horizon is the event up to which the history is erased, and `next` is the first event after it.
         Position next = stored.record().erasure().horizon().next();
         if (stored.oldestEndsMs() == Long.MAX_VALUE || settings.roll() == StreamSettings.Roll.HOURLY) {
             return stored.oldestEndsMs();
@@ -436,6 +458,7 @@ public final class IdleStreams {
     private static long agesAtMs(YoungStreams.Young stored, StreamSettings settings) {
         Erasure.Horizon horizon = stored.record().erasure().horizon();
         Position oldest = Position.max(stored.first(), Position.max(horizon.last(), horizon.next()));
+        // Nothing can age if all events are erased, or if only the finish is left.
         boolean isEmpty =
                 !stored.last().isAfter(horizon.last()) || (stored.finish() != null && oldest.equals(stored.last()));
         return isEmpty ? Long.MAX_VALUE : settings.agesAtMs(oldest.ms());
@@ -480,6 +503,7 @@ public final class IdleStreams {
         YoungStreams.Young stored;
         synchronized (this) {
             stored = young.find(stream.name());
+            // Stay awake during or just after a change of the record, and if the stream isn't young.
             if (idleState.state().staysAwake()
                     || idleState.changes > 0
                     || idleState.wasChanged
@@ -493,11 +517,13 @@ public final class IdleStreams {
             directory.awake.remove(stream.name().value());
             directory.count.becameIdle(stream);
         }
+        // Retention leaves the size limit that it has applied. Reset the value, so that it counts for this time only.
         boolean isPruned = stream.pruning.appliedBytesMax == stream.settings().ownArchiveMaxBytes();
         stream.pruning.appliedBytesMax = 0;
         scheduleWakeUp(stored, stream.settings(), stream.newest(), isPruned);
         notifyWatchers(stream);
         directory.stored(stream);
+        // Removals run one after the other. If this one fails, the stream wakes, so that it is tried again later.
         idleState.removal = directory
                 .callers
                 .here(idleState.removal)

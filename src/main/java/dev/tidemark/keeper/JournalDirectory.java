@@ -37,6 +37,8 @@ public record JournalDirectory(StreamDirectory streams) {
         List<StreamName> found = new ArrayList<>();
         for (String prefix : StreamList.widest(prefixes)) {
             String wanted = StreamName.journalPrefix(prefix);
+            // A journal's name is a reserved prefix plus its stream's name. Begin at the prefix or at `after`,
+            // whichever sorts later.
             String from = prefix.compareTo(after) > 0 ? wanted : StreamName.journalPrefix(after);
             Predicate<@Nullable String> isWanted = name -> name != null && name.startsWith(wanted);
             Predicate<String> isNew = name -> !name.equals(StreamName.journalPrefix(after));

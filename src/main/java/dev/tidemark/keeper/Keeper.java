@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Holds the owners of all stripes on one event loop, and the {@link KeeperLoop} that they share. Calls their timers in
  * <i>ticks</i>. Everything here runs on that loop. The {@link KeeperGroup} drives it; a test does so by hand.
+ *
+ * <p>A stripe is in one of three states. It is <i>ticking</i> while it has a deadline, <i>sleeping</i> while its only
+ * deadline is a known time ahead, and otherwise gets no ticks.
  */
 public final class Keeper {
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
@@ -64,7 +67,7 @@ public final class Keeper {
     /** Pause until the next tick. */
     private long pauseMs = TICK_MS;
 
-    /** See {@link #onSooner}. */
+    /** Runs when {@link #pauseMs} becomes shorter, so that the timer is set again. */
     private Runnable sooner = () -> {};
 
     private long retireCheckNs;
@@ -112,6 +115,7 @@ public final class Keeper {
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
                 : new StripeKeeper(stream, index, this, KeeperFailure.NONE);
+        // A late call for a deleted stream gets a closed owner, which refuses everything and isn't kept.
         if (stream.isDeleted()) {
             fresh.context.forgetAcknowledged();
             fresh.close().onComplete(closed -> {});
@@ -121,7 +125,10 @@ public final class Keeper {
         return fresh;
     }
 
-    /** See {@link dev.tidemark.stream.StripeTails#cacheTail}. */
+    /**
+     * Caches the newest events that a reader has fetched from the archive: in the stripe's memory, or apart if the
+     * stream is idle.
+     */
     void remember(KeeperStream stream, List<Slice> events) {
         StripeOwner owner = stripes.get(stream.stripe(0));
         if (owner == null) {
@@ -143,7 +150,10 @@ public final class Keeper {
         return stripe.close();
     }
 
-    /** See {@link Keepers#makeIdle}. */
+    /**
+     * Makes a young stream idle and closes its stripe, unless it is in use or has anything that the archive lacks. True
+     * if it did. {@link Keepers#makeIdle} explains the arguments.
+     */
     boolean makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
         StripeOwner stripe = stream.idleState().mayBecomeIdle() ? stripe(stream, 0) : null;
         if (stripe == null
@@ -156,7 +166,9 @@ public final class Keeper {
         stopTicking(stripe);
         var unused = stripe.close();
         stream.markClosed();
-        // If the process is killed before this point, the next start treats the stream as awake, and removes its keys.
+        // The stored acknowledgement is a start's evidence that the stream was awake. Forget it only once the keys are
+        // removed, and only if the stream hasn't woken again. After a kill before that, the next start treats the
+        // stream as awake, and so gets to remove its keys.
         stream.idleState().removal.onSuccess(removed -> {
             if (!stripes.containsKey(id)) {
                 loop.reservation.acknowledged().of(id).forget();
@@ -201,6 +213,7 @@ public final class Keeper {
 
     /** Ticks the stripe from now on, if the stripe has a deadline. */
     public void watch(StripeOwner stripe) {
+        // A sleeping stripe is woken only if it now needs ticks more often than for sealing its chunk.
         if (stripe.tickMs() < (stripe.sleepsUntilNs == 0 ? TICK_MS_MAX : TICK_MS_SEALING)) {
             tickFor(stripe);
         }

@@ -106,9 +106,11 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     // ---- calls to the owner of a stripe ----
 
     private KeeperVerticle owner(LiveStream stream, int stripe) {
+        // Adding the stripe's number spreads the stripes of one stream over the keepers.
         return keepers.get(Math.floorMod(stream.id().hashCode() + stripe, keepers.size()));
     }
 
+    /** Runs a task on a keeper's event loop. The result completes on the caller's context. */
     private <T> Future<T> call(KeeperVerticle keeper, Function<Keeper, Future<T>> task) {
         Promise<T> promise = callers.promise();
         keeper.execute(there -> {
@@ -139,6 +141,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
             @Nullable ProducerRequest request,
             @Nullable ExpectedEnd expectedEnd,
             WriterOrder order) {
+        // guarded() keeps the stream from expiring while the append is in progress.
         return ((KeeperStream) stream)
                 .life.guarded(callers, () -> sendToKeeper(stream, stripe, events, request, expectedEnd, order));
     }
@@ -152,13 +155,17 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
             WriterOrder order) {
         Promise<Appended> promise = callers.promise();
         PendingAppend append = new PendingAppend(events, request, expectedEnd, order, clock.monotonicNs(), promise);
+        // An append may wait only so long for room in Redis. If it has already waited while its stream was created,
+        // that time counts too. It is reset afterwards, so later appends get the whole time.
         append.waitedNs = ((KeeperStream) stream).creationWaitNs;
         if (append.waitedNs > 0) {
             promise.future().onComplete(ended -> ((KeeperStream) stream).creationWaitNs = 0);
         }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).append(append));
-        // A refusal that depends on the stream's end may be wrong if another node has taken over the shard.
+        // A producer's request or a conditional append may be refused because of the stream's last event. If another
+        // node may have taken over the shard, that event may be outdated here. ofOusted() then replaces the refusal
+        // with "try again".
         return request == null && expectedEnd == null
                 ? promise.future()
                 : promise.future()
@@ -176,7 +183,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
                         call(owner(stream, 0), keeper -> Future.succeededFuture(task.apply(adopted(keeper, stream)))));
     }
 
-    /** See {@link AdoptedWriter#foldSoon}. */
+    /** Requests an immediate fold of an adopted stream, for {@link AdoptedWriter#foldSoon}. */
     void foldSoon(LiveStream stream) {
         owner(stream, 0).execute(keeper -> adopted(keeper, stream).foldSoon());
     }
@@ -187,6 +194,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     @Override
     public Future<Void> awaitRoom(Throwable failure, long arrivedNs) {
+        // Pause before the retry if Redis was full, and the pause ends within the allowed wait.
         return RoomWait.isForFullRedis(failure) && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_LOOK_MS) * 1_000_000
                 ? vertx.timer(ROOM_LOOK_MS)
                 : Future.failedFuture(failure);
@@ -213,6 +221,8 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     @Override
     public void folded(LiveStream stream, int stripe, Position watermark, long lastOrdinal) {
+        // This call comes once for each stripe. Report only once for the stream that its archive has grown, to those
+        // who watch the storage.
         if (stripe == 0) {
             ((KeeperStream) stream).changes.stored();
         }
@@ -242,6 +252,10 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         owner(stream, 0).execute(keeper -> keeper.remember((KeeperStream) stream, newest));
     }
 
+    /**
+     * True if the stream's keeper can vouch for its memory: it is connected to Redis, hasn't stopped, has no successor,
+     * and its event loop is at most {@code withinMs} late.
+     */
     @Override
     public boolean isInCharge(LiveStream stream, long withinMs) {
         KeeperLoop loop = owner(stream, 0).keeper.loop;
@@ -317,17 +331,23 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     // ---- metrics, for any thread ----
 
-    /** See {@link KeeperCounters#refusing}. */
+    /** The reasons for which appends were refused in the last seconds, for health; empty if there were none. */
     public String refusing() {
         return counters.refusing(clock.monotonicNs());
     }
 
-    /** See {@link MemoryBudget#setRedisRoom}. */
+    /**
+     * Passes the result of a check of Redis's memory to the keepers: the bytes that appends may still add, and the most
+     * bytes of a stripe's provisional events.
+     */
     public void liveLogRoom(long leftBytes, long provisionalBytesMax) {
         memory.setRedisRoom(leftBytes, provisionalBytesMax);
     }
 
-    /** See {@link MemoryBudget#setDiskRoom}. */
+    /**
+     * Passes the result of a check of the disk to the keepers: the bytes that appends may still add, and the message
+     * for refusals.
+     */
     public void diskRoom(long leftBytes, String trouble) {
         memory.setDiskRoom(leftBytes, trouble);
     }
@@ -342,7 +362,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         return first(keeper -> keeper.loop.trouble());
     }
 
-    /** See {@link StuckStripes#trouble}. */
+    /** Describes the stripes that have long failed to resume after a lost connection; empty if there are none. */
     public String stuck() {
         return counters.stuck.trouble(clock.monotonicNs());
     }
@@ -376,6 +396,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
             return keeper.connect();
         }
 
+        /** Sets the timer for the keeper's next tick, and cancels an earlier one. */
         private void awaitTick() {
             cancelTick.run();
             cancelTick = AlignedTimers.next(context, keeper.pauseMs(), this::tick);

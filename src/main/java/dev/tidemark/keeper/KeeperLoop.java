@@ -13,8 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that the stripes of one event loop share: clock, limits, memory, counters, and the connection to Redis. Used on that loop,
- * unless a method says otherwise.
+ * Everything that the stripes of one event loop share: clock, limits, memory, counters, and the connection to Redis.
+ * Used on that loop, unless a method says otherwise.
+ *
+ * <p>The timeouts here separate three situations. Redis is <i>silent</i> if it responds to no append at all, and
+ * appends then fail soon. It is <i>busy</i> if it responds to earlier appends, and later ones may wait much longer. And
+ * the loop itself may be <i>catching up</i> after a pause, such as a garbage collection, for which Redis isn't to
+ * blame.
  */
 public final class KeeperLoop {
     private static final Logger LOG = LoggerFactory.getLogger(KeeperLoop.class);
@@ -210,6 +215,7 @@ public final class KeeperLoop {
             awaitsResponse = true;
             sentNs = nowNs;
         }
+        // Only appends that follow the first one closely extend the time for its response; see silentMsMax().
         if (nowNs - sentNs <= BURST_NS) {
             bytesAhead = bytesInFlight();
         }
@@ -273,6 +279,7 @@ public final class KeeperLoop {
     void ticksWithin(long ms) {
         long nowNs = clock.monotonicNs();
         if (overdueNs() > 0) {
+            // The time to catch up is the new delay, plus any that is left from an earlier one.
             long missedNs = Math.max(0, caughtUpNs - nowNs) + nowNs - tickDueNs;
             caughtUpNs = nowNs + Math.min(missedNs, limits.resumeMs() * 1_000_000);
         }

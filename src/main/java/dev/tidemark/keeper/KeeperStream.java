@@ -70,7 +70,7 @@ public final class KeeperStream implements LiveStream {
         /** The most events that a read has asked for since the keeper last checked. */
         public volatile int readDepth;
 
-        /** See {@link LiveStream#liveLogAtOpening}. */
+        /** The start and size of the live log, as the opening has found them; null if they aren't known. */
         public volatile FoldStatus.@Nullable LiveLog liveLogAtOpening;
 
         /** Returns {@link #readDepth}, and resets it. */
@@ -135,6 +135,7 @@ public final class KeeperStream implements LiveStream {
     private volatile boolean deleted;
 
     // StreamDirectory writes these when an adopted key was recreated, and a new stream replaces this one.
+    // hasBegunRenewal is true from the first step, and isRenewed once the new stream has the name.
     volatile boolean isRenewed;
     volatile boolean hasBegunRenewal;
 
@@ -467,6 +468,7 @@ public final class KeeperStream implements LiveStream {
         StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
         CollectionHooks collections = collectionHooks.get();
+        // Collections that copy this stream need to know only if it has opened, or its tail or frontier has moved.
         if (collections != null
                 && snapshot.isOpen()
                 && !(before.isOpen()

@@ -93,7 +93,7 @@ public final class Lifetimes {
         }
     }
 
-    /** See {@link UsesDuringClockJump#settle}. */
+    /** Stores or drops the uses that came during a jump of the clock, once that jump is accepted or undone. */
     public void settleDoubts() {
         doubted.settle();
     }
@@ -111,7 +111,8 @@ public final class Lifetimes {
         if (stream.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.lifeFromMs());
         }
-        // An event's id can be a whole acceptance window earlier than its arrival.
+        // An event's id can be a whole acceptance window earlier than its arrival, so add the window. The first branch
+        // is for the old events of a recreated key: their ids needn't be times.
         long newestMs = stream.id().generation().isAdopted()
                 ? 0
                 : stream.newestKnown().ms() + stream.settings().acceptanceWindowMs();
@@ -129,7 +130,8 @@ public final class Lifetimes {
     }
 
     private static long finishesMs(KeeperStream stream, long writableSinceMs) {
-        // The finish of a stream that isn't opened doesn't count yet, because the opening may find it lost.
+        // A finished stream needs no second finish. But if the stream is awake and not opened yet, the opening may
+        // still find that the finish is lost. The deadline stays until then.
         return stream.finish() != null && (stream.isIdle() || stream.snapshot().isOpen())
                 ? Long.MAX_VALUE
                 : after(
@@ -150,6 +152,7 @@ public final class Lifetimes {
                 || (lifetimeMs == Units.NONE && stream.settings().expireAtMs() == Units.NONE)) {
             return Long.MAX_VALUE;
         }
+        // An adopted stream's lifetime begins when its key disappears, so the key is checked regularly.
         long keyCheckMs = stream.adoption() == null
                 ? Long.MAX_VALUE
                 : clock.retentionMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
@@ -223,6 +226,7 @@ public final class Lifetimes {
      * append is in progress. So neither a setting nor the last event can change meanwhile.
      */
     private Future<Void> expire(KeeperStream stream) {
+        // The opening finds the stream's true end. An adopted stream expires only if its key is still missing.
         return stream.open()
                 .compose(opened ->
                         stream.adoption() == null ? Future.succeededFuture(true) : sources.isStillGone(stream))
@@ -250,12 +254,17 @@ public final class Lifetimes {
 
     // ---- the time that is left
 
-    /** See {@link Streams#expiresInMs}. */
+    /**
+     * The time until a stream expires; {@link Units#NONE} if it never does. Deletes the stream first if it has expired.
+     */
     Future<Long> expiresInMs(StreamName name) {
         return refreshAndExpire(name).map(settled -> leftMs(existing(name)));
     }
 
-    /** See {@link Streams#expire}. */
+    /**
+     * Sets a stream's lifetime if the condition in {@code expiry} holds, and returns true if it holds. A lifetime of 0
+     * or less only checks the condition.
+     */
     Future<Boolean> change(StreamName name, Expiry expiry) {
         return refreshAndExpire(name)
                 .compose(settled -> streams.nameLocks.run(name, () -> {
@@ -276,6 +285,7 @@ public final class Lifetimes {
             return streams.update(
                     stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
+        // The setting is unchanged, so only the lifetime's start moves. Skip the write if it would move very little.
         doubted.written(stream);
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
                 ? renewLifetime(stream, clock.wallMs(), 0)
@@ -322,10 +332,14 @@ public final class Lifetimes {
             return Future.succeededFuture();
         }
         long nextMs = key == AdoptionSources.Key.GONE ? clock.wallMs() : 0;
+        // The two zeros leave the times of the last write and the last read as they are.
         return streams.catalog.revise(stream.entry, record -> record.with(record.lifeAfter(0, 0, nextMs)));
     }
 
-    /** See {@link Streams#prepare}. */
+    /**
+     * Writes to the stream's record whatever must be there before these events are appended. Returns null if nothing
+     * must, as for almost all appends.
+     */
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         doubted.written(stream);
@@ -347,13 +361,19 @@ public final class Lifetimes {
         if (lifetimeMs == Units.NONE) {
             return null;
         }
+        // Store a time ahead of the clock, so that the next imports needn't write. With a lead of 60 s, the record is
+        // written again when less than 30 s of it is left. The stream can thus end late, but never early.
         long leadMs = Math.min(IMPORT_LEAD_MS, lifetimeMs / 4);
         return stream.entry.record().idleFromMs() >= clock.wallMs() + leadMs / 2
                 ? null
                 : renewLifetime(stream, clock.wallMs() + leadMs, 0);
     }
 
-    /** See {@link Streams#renew}. Holds the lock of the stream's name, so that it can't race with an expiry. */
+    /**
+     * Restarts a lifetime that counts from the last use, because the stream is being read. Stores a time ahead of the
+     * clock, so that the next reads needn't write. Holds the lock of the stream's name, so that it can't race with an
+     * expiry.
+     */
     Future<Void> renew(KeeperStream stream) {
         doubted.read(stream);
         if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {

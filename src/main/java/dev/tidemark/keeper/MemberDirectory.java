@@ -137,6 +137,8 @@ public final class MemberDirectory {
     private Future<Void> syncWithHead(StreamRecord head, int index) {
         KeeperStream there = streams.find(head.id().name());
         boolean same = there != null && there.id().equals(head.id());
+        // Four cases: the member must go, it exists and gets the head's settings, it is missing, or an older stream of
+        // that name is in its place.
         if (!wants(head, index)) {
             return there != null && same ? streams.remove(there).mapEmpty() : Future.succeededFuture();
         }
@@ -171,6 +173,7 @@ public final class MemberDirectory {
      */
     private Future<Void> create(StreamRecord head, int index) {
         boolean lost = Objects.requireNonNull(head.membership()).isLive();
+        // The lost events may have had any id up to now. The member's opening reports a gap up to this time.
         long lostBelowMs = lost ? Math.max(ids.startMs(), IdReservation.above(0, clock.wallMs())) : 0;
         Membership member = new Membership(index, Membership.State.LIVE, lostBelowMs);
         return streams.create(streams.catalog.draftMember(head, member), !lost).mapEmpty();

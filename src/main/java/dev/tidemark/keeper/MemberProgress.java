@@ -73,12 +73,15 @@ public final class MemberProgress {
 
     /** The {@link #caughtUpMs} with which the time of ids is at least {@code idMs} from now on. */
     public static long caughtUpMs(long idMs, long wallMs) {
+        // The inverse of idTimeMs(). If ids are 1,500 ms ahead, the clock needs 1,600 ms to catch up, because the ids
+        // advance by 100 ms meanwhile.
         return idMs + (idMs - wallMs) / (SLOWNESS - 1) + 1;
     }
 
     /** The time for new ids. */
     public long idTimeMs(long wallMs) {
         long endMs = caughtUpMs.get();
+        // Example: 1,600 ms before the end, ids are at 100 ms before the end.
         return wallMs >= endMs ? wallMs : endMs - (endMs - wallMs) / SLOWNESS;
     }
 

@@ -30,6 +30,7 @@ final class PrefixCounts {
 
     /** Call this before each change that may add a name to the list, or remove one. */
     synchronized void begin(StreamName name) {
+        // The first change takes the name out of the counters. The end of the last one puts it back, if it is listed.
         if (changing.merge(name.value(), 1, Integer::sum) == 1) {
             add(name, -1);
         }

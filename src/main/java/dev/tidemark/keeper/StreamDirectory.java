@@ -88,7 +88,7 @@ public final class StreamDirectory implements Streams {
     /** Null until the shard has a collection. */
     volatile @Nullable CollectionHooks collectionHooks;
 
-    /** See {@link #watchYoung}. */
+    /** Receives the record of each young stream once after the start, when the wake-ups are scheduled. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
     /** The streams that have changed since the last {@link #takeChanged}. */
@@ -96,7 +96,7 @@ public final class StreamDirectory implements Streams {
     /** For deleted streams whose ids were ahead of the clock: the time of the newest id. */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
 
-    /** See {@link JournalDirectory#deleteStrays}. */
+    /** True if a journal may have outlived its stream: after a start, and after a failed deletion of a journal. */
     final AtomicBoolean mayHaveStrayJournals = new AtomicBoolean(true);
 
     final KeyedSerializer<StreamName> nameLocks;
@@ -105,7 +105,10 @@ public final class StreamDirectory implements Streams {
 
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
     private final List<Consumer<KeeperStream>> storageWatchers = new CopyOnWriteArrayList<>();
+
+    /** The callbacks that each stream gets. They are fields, so that all streams share the same objects. */
     private final Consumer<KeeperStream> onChange = active::add;
+
     private final Consumer<KeeperStream> onStored = this::stored;
     private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore;
 
@@ -198,7 +201,7 @@ public final class StreamDirectory implements Streams {
                 .toList();
     }
 
-    /** See {@link Catalog#endCollecting}. */
+    /** Records that a collection copies no more events, and stops counting it among the shard's collections. */
     public Future<Void> endCollecting(KeeperStream collection) {
         return nameLocks
                 .run(collection.name(), () -> catalog.endCollecting(collection.entry))
@@ -248,16 +251,17 @@ public final class StreamDirectory implements Streams {
         }
     }
 
+    /** Reports a stream to those who watch the storage; see {@link #watchStorage}. */
     void stored(KeeperStream stream) {
         storageWatchers.forEach(watcher -> watcher.accept(stream));
     }
 
-    /** See {@link Catalog#withRecordLock}. */
+    /** Runs a task while no change of the stream's record is in progress. */
     public Future<Void> whileUnchanged(KeeperStream stream, Supplier<Future<Void>> task) {
         return catalog.withRecordLock(stream.entry, task);
     }
 
-    /** See {@link IdleStreams#whileOpen}. */
+    /** Runs a change of a stream's record. A young stream is opened first, and stays awake meanwhile. */
     public Future<Void> whileOpen(StreamId stream, Supplier<Future<Void>> change) {
         IdleStreams others = idle;
         return others == null ? change.get() : others.whileOpen(stream, change);
@@ -285,7 +289,7 @@ public final class StreamDirectory implements Streams {
         return count.idle();
     }
 
-    /** See {@link Catalog#conflicts}. */
+    /** Describes each stream whose settings contradict the defaults. */
     public Collection<String> conflicts() {
         return catalog.conflicts();
     }
@@ -326,6 +330,11 @@ public final class StreamDirectory implements Streams {
         return unlessExpired(name, KeeperStream::used);
     }
 
+    /**
+     * Finds a stream, and deletes it first if it has expired. The result is null if there is no stream then.
+     *
+     * @param note runs on the stream before the check for expiry
+     */
     private Future<@Nullable LiveStream> unlessExpired(StreamName name, Consumer<KeeperStream> note) {
         KeeperStream stream = find(name);
         if (stream == null) {
@@ -400,6 +409,7 @@ public final class StreamDirectory implements Streams {
                 .recover(failure -> keepers.awaitRoom(failure, arrivedNs)
                         .compose(passed -> createWithRoom(name, wanted, arrivedNs))
                         .map(made -> {
+                            // Record the wait, which counts towards that of the first append.
                             ((KeeperStream) made).creationWaitNs = clock.monotonicNs() - arrivedNs;
                             return made;
                         }));
@@ -555,6 +565,7 @@ public final class StreamDirectory implements Streams {
     Future<Created> create(CatalogEntry draft, boolean isNew) {
         KeeperStream stream = stream(draft, isNew);
         StreamName name = stream.name();
+        // Begin above the ids of a deleted stream of this name, if these were ahead of the clock.
         stream.idsFromMs = deletedAheadMs.getOrDefault(name, 0L) + 1;
         count.add(stream);
         listed.begin(name);
@@ -593,6 +604,7 @@ public final class StreamDirectory implements Streams {
                         settings -> checkWindow(stream, settings).compose(valid -> foldSorted(stream, settings)))
                 .compose(stored -> {
                     lifetimes.changed(stream, before);
+                    // If the change has restarted a lifetime, remember that, in case the clock has just jumped.
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
                         lifetimes.doubted.written(stream);
                     }
@@ -632,6 +644,8 @@ public final class StreamDirectory implements Streams {
         if (before.acceptanceWindowMs() <= settings.acceptanceWindowMs()) {
             return Future.succeededFuture();
         }
+        // Apply the new settings in memory only. The shorter window makes the sorted events final, so they can be
+        // folded. Go back to the old settings if the fold fails.
         apply(stream, settings);
         return foldAll(stream).onFailure(failure -> apply(stream, before));
     }
@@ -680,10 +694,13 @@ public final class StreamDirectory implements Streams {
      * @param leave ends the adoption, if the stream has one
      */
     Future<String> remove(KeeperStream stream, Function<LiveStream, Future<Void>> leave) {
+        // The tombstone comes first, and makes the deletion final. Then go, in this order: the stream in memory, its
+        // adoption, its journals, its keepers, and its stored data.
         listed.begin(stream.name());
         return catalog.markDeleted(stream.entry)
                 .compose(marked -> {
                     if (stream.idleState != IdleState.NEVER) {
+                        // Count the stream as awake from now on, because the lines below remove it from the awake ones.
                         stream.idleState().owner().keepAwake(stream);
                     }
                     awake.remove(stream.name().value());
@@ -701,7 +718,10 @@ public final class StreamDirectory implements Streams {
                 .andThen(ended -> listed.end(stream.name()));
     }
 
-    /** See {@link dev.tidemark.stream.AdoptedWriter#startAnew}. */
+    /**
+     * Handles an adopted key that was recreated. Its old events stay as a stream under another name, and a new, empty
+     * stream takes over the name. Returns the new stream.
+     */
     Future<LiveStream> startAnew(LiveStream ended) {
         KeeperStream stream = (KeeperStream) ended;
         return nameLocks.run(stream.name(), () -> {
@@ -721,6 +741,7 @@ public final class StreamDirectory implements Streams {
                         KeeperStream kept = stream(renewal.past(), /* isNew= */ false);
                         awake.put(past.value(), kept);
                         awake.put(stream.name().value(), fresh);
+                        // There are two streams now, where there was one.
                         count.addAnyway(stream);
                         stream.isRenewed = true;
                         stream.markDeleted();
@@ -788,7 +809,7 @@ public final class StreamDirectory implements Streams {
         }
     }
 
-    /** See {@link CatalogEntry#apply}. */
+    /** Puts settings into effect in memory, without storing them. */
     static void apply(KeeperStream stream, StreamSettings next) {
         stream.entry.apply(next);
         stream.changes.changed();

@@ -9,7 +9,7 @@ public final class StreamErasures {
     private final AtomicLong count = new AtomicLong();
     private volatile Position sweepsBelow = Position.ZERO;
 
-    /** See {@link LiveStream#erasures}. */
+    /** A number that rises with each erasure; others read it as {@link LiveStream#erasures}. */
     long count() {
         return count.get();
     }
@@ -18,7 +18,7 @@ public final class StreamErasures {
         count.incrementAndGet();
     }
 
-    /** See {@link LiveStream#sweepsBelow}. */
+    /** The position below which entries must leave the live log, because they have erased payloads. */
     Position sweepsBelow() {
         return sweepsBelow;
     }

@@ -71,6 +71,7 @@ final class StreamList extends Spliterators.AbstractSpliterator<String> {
             if (isYoung) {
                 nextYoung = young.hasNext() ? young.next() : null;
             }
+            // A stream can be both young and awake, so move both sources past this name.
             nextAwake = directory.awake.higherKey(name);
             if (shows(name, isYoung)) {
                 listed.accept(name);

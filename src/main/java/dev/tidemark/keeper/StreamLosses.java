@@ -13,8 +13,13 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /**
- * Stores a stream's losses in its record, and checks whether they would survive the process. Any thread may check; a
- * stripe's keeper stores.
+ * Stores a stream's losses in its record, and checks whether the next start would still find them. Any thread may
+ * check; a stripe's keeper stores.
+ *
+ * <p>A loss between two events is safe, because the missing ordinals show it. A loss at the stream's end has no later
+ * event, and the archive records a gap only with the next event. Until then, the evidence is the stream's record, and a
+ * special fence in Redis. So a stop, a hand-over or becoming idle must first ask here. Other packages ask through
+ * {@link LiveStream}.
  */
 public final class StreamLosses {
     private final KeeperStream stream;
@@ -28,12 +33,17 @@ public final class StreamLosses {
         this.records = records;
     }
 
+    /** Writes a loss to the stream's record, durably. */
     public Future<Void> store(StoredLoss loss) {
         return records.apply(stream.entry, loss);
     }
 
-    /** See {@link LiveStream#recordedAbove}. */
+    /**
+     * The losses in the stream's record that end above the watermark, so that the archive may lack them. Readers use
+     * these while the stream is not open, and so has no list of losses in memory.
+     */
     Losses recordedAbove(Position watermark) {
+        // The record has only a loss's highest ordinal. A range from 1 certainly contains all the lost ones.
         return new Losses(stream.record().losses().stream()
                 .filter(loss -> loss.through().isAfter(watermark))
                 .map(loss -> new Loss(
@@ -45,17 +55,26 @@ public final class StreamLosses {
                 .toList());
     }
 
-    /** See {@link LiveStream#hasUnstoredLoss}. */
+    /**
+     * True if the stream ends with a loss that its record lacks. The stop must not count as clean then, because the
+     * next start has to detect the loss again.
+     */
     boolean hasUnstored() {
         StreamSnapshot now = stream.snapshot();
         Losses known = now.losses();
+        // Either a loss is still FOUND, which means that only this process knows its ends. Or no loss in the record
+        // ends where the stream's last loss ends.
         return now.endsWithLoss()
                 && (known.all().stream().anyMatch(loss -> loss.state() == Loss.State.FOUND)
                         || stream.record().losses().stream()
                                 .noneMatch(loss -> loss.through().equals(known.through())));
     }
 
-    /** See {@link LiveStream#needsRedisForLoss}. */
+    /**
+     * True if the stream ends with a loss that a later start could miss, if Redis were empty by then. That is so if the
+     * record lacks the loss. It is also so if the record is the only evidence on disk, because older versions ignore
+     * losses in the record.
+     */
     boolean needRedis() {
         return hasUnstored()
                 || (stream.snapshot().endsWithLoss()
@@ -69,6 +88,7 @@ public final class StreamLosses {
      */
     public Position atEnd() {
         StreamSnapshot now = stream.snapshot();
+        // An opening skips one ordinal, the free ordinal, for a loss at the end. Other losses have none.
         return now.endsWithLoss() && now.losses().freeOrdinal() > 0
                 ? now.losses().through()
                 : Position.ZERO;

@@ -20,6 +20,7 @@ final class UsesDuringClockJump {
 
     /** The times of the last write and the last read, by the machine's clock; 0 for none. */
     record Use(long writeMs, long readMs) {
+        /** Combines this use with a later one, whose times win unless they are 0. */
         private Use before(Use next) {
             return new Use(next.writeMs == 0 ? writeMs : next.writeMs, next.readMs == 0 ? readMs : next.readMs);
         }
@@ -48,6 +49,7 @@ final class UsesDuringClockJump {
     /** Remembers a write, or another change that restarts the times until finish and expiry. */
     void written(KeeperStream stream) {
         if (stream.settings().lifetimeMs() != Units.NONE && !clock.doubt().isEmpty()) {
+            // doubt() isn't empty while a jump is in question. latestMs() is then the time after the jump.
             uses.merge(stream, new Use(clock.latestMs(), 0), Use::before);
         }
     }
@@ -75,6 +77,7 @@ final class UsesDuringClockJump {
     }
 
     private Future<Void> settle(KeeperStream stream, Use use) {
+        // If the jump was undone, the remembered times lie in the future, and are dropped here.
         Use believed = use.upTo(clock.wallMs());
         Future<Void> stored =
                 believed.equals(NONE) || stream.isDeleted() ? Future.succeededFuture() : store.apply(stream, believed);

@@ -56,6 +56,7 @@ final class BlockGate {
      */
     boolean isOpenSoon() {
         try {
+            // If the wait is in vain, open the latch, so that later folds don't wait again.
             if (!isOpen() && !machine.await(tried, WAIT_MS)) {
                 tried.countDown();
             }

@@ -28,6 +28,8 @@ public record BlockSettings(boolean inArchive, String pack, boolean ownRedis) {
             return;
         }
         archive.writeBlocksWhen(gate::isOpenSoon);
+        // Under `auto`, only the server's own Redis gets packs, because other programs may read an external one. There,
+        // advise() only logs a hint, and refuses.
         if (pack.equals("on") || (pack.equals("auto") && ownRedis)) {
             liveLog.packWhen(gate::isOpen);
         } else if (pack.equals("auto")) {

@@ -261,8 +261,10 @@ public final class DiskWatch {
         try {
             Space space = disks.of(file.directory());
             long free = space.freeBytes();
+            // The space that a rewrite of Redis's files may take.
             long rewriteBytes = file.rewriteBytes();
             long needed = FOLD_BYTES_MIN + APPEND_BYTES_MIN + rewriteBytes;
+            // Once appends are refused, they need RELIEF_BYTES more to resume.
             refusing = free < (refusing ? needed + RELIEF_BYTES : needed);
             // Disks of equal size are treated as the same disk. A mistake only makes compactions run earlier.
             archiveNeededBytes = (space.totalBytes() == archiveTotalBytes ? needed : FOLD_BYTES_MIN) + RELIEF_BYTES;
@@ -275,6 +277,7 @@ public final class DiskWatch {
             String trouble = "the disk of " + file.directory() + " is nearly full: " + (free >> 20)
                     + " MiB are free, and " + (needed >> 20) + " MiB are kept for the files of Redis and the archive; "
                     + outlook + ". " + remedy(rewriteBytes);
+            // Each appended byte is written COPIES times, so appends may add only that part of the usable space.
             room.accept(refusing ? 0 : (free - needed + APPEND_BYTES_MIN) / COPIES, trouble);
             return refusing ? new State(Status.FAILING, "appends are refused: " + trouble) : new State(Status.OK, "");
         } catch (IOException e) {
@@ -329,6 +332,8 @@ public final class DiskWatch {
                 ? Math.min(DiskReserve.GROWTH_BYTES, DiskReserve.COMPACTION_BYTES + heldBytes)
                 : DiskReserve.GROWTH_BYTES;
         boolean fits = freeBytes >= Math.min(heldBytes, rewriteBytes) + keptBytes;
+        // While appends are refused, try often if that promises space, and otherwise rarely. While space is only short,
+        // try only if the files would halve.
         boolean isDue = refusing
                 ? shrunkChecks >= (holdsLess ? SHRINK_CHECKS_MIN : SHRINK_CHECKS)
                 : isWanted && halves && shrunkChecks >= SHRINK_CHECKS_MIN;
@@ -356,6 +361,7 @@ public final class DiskWatch {
                     "only " + room + "; " + who + " needs " + (FOLD_BYTES_MIN >> 20)
                             + " MiB, and goes on when there are more. To make room, " + REMEDY);
         }
+        // A small disk that is more than half empty gets no warning.
         return free < WARN_BYTES && free < space.totalBytes() / 2
                 ? new State(
                         Status.WARNING, "only " + room + "; below " + (FOLD_BYTES_MIN >> 20) + " MiB " + who + " stops")

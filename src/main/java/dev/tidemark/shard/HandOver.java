@@ -102,6 +102,8 @@ public final class HandOver {
     }
 
     private Future<Void> releaseWhenQuiet() {
+        // If another owner has taken the shard, the remaining appends never get a response. Save what only this owner
+        // has, and fail.
         Future<Boolean> quiet =
                 shard.stopKeepersIfQuiet().recover(ousted -> abandon().compose(left -> Future.failedFuture(ousted)));
         return quiet.compose(stopped -> {

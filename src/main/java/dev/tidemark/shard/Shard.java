@@ -218,6 +218,7 @@ public final class Shard {
                 options.foldMaxLagMs(),
                 machine.visitsMax());
         storage.attach(catalog, streams, retention);
+        // own() isn't empty if the shard has a shared queue, or may get one.
         if (!opened.young().own().isEmpty()) {
             Runnable leave = streams.shareHeap(memory);
             steps.undoBy(() -> {
@@ -280,6 +281,8 @@ public final class Shard {
         }
         return vertx.executeBlocking(() -> storage.archive(stream.id()).oldestLongFile(), false)
                 .map(file -> {
+                    // Find out which of the file's events are overdue. The file's unerased part begins at its first
+                    // day, or after the erased history if that is later.
                     LateLimit late = file == null
                             ? LateLimit.NONE
                             : LateLimit.of(
@@ -322,8 +325,11 @@ public final class Shard {
             all.stop();
             return Future.succeededFuture();
         });
+        // owner() maps a journal's name to its stream, so a change of either one reaches the stream's groups.
         streams.watch(stream -> all.changed(stream.name().owner()));
         if (!opened.young().own().isEmpty()) {
+            // Groups may keep a summary of an idle stream without loading it. That summary is dropped once the stream
+            // or its journal wakes.
             streams.watchStorage(stream -> {
                 if (!stream.isIdle()) {
                     all.unloaded.remove(stream.name().owner());
@@ -408,6 +414,7 @@ public final class Shard {
                 options.keeperLimits().idleMs(),
                 "unused groups stay in memory",
                 () -> work.onWorker(groups::unloadIdle));
+        // With several shards, serve() begins the collections, once it has wired their appends.
         if (options.shards() == 1) {
             collections.begin(interim().isPresent());
         }

@@ -84,7 +84,9 @@ public final class ShardIds {
             return Future.succeededFuture();
         }
 
-        /** See {@link IdReservation.Store#clockLeadMs}. */
+        /**
+         * Time by which this machine's clock is ahead of Redis's. The reservation's limit then moves in smaller steps.
+         */
         default long clockLeadMs() {
             return 0;
         }
@@ -115,8 +117,10 @@ public final class ShardIds {
     /** The judgement of how the previous owner ended. */
     private final RecoveredState before;
 
+    /** True if a crash of the machine, now or earlier, may have lost stored acknowledgements. */
     private final boolean lacksAcknowledgements;
 
+    /** True once this process has stored its first reservation. */
     private volatile boolean hasReserved;
 
     public final IdReservation ids;
@@ -139,6 +143,8 @@ public final class ShardIds {
         retentionClock = new RetentionClock(
                 clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
         file.setRunClock(retentionClock::believedMs);
+        // Everything that is known of the previous owner. The fifth argument says that streams may have come from a
+        // tier, which shows that there was such an owner.
         Evidence evidence = new Evidence(
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
@@ -158,6 +164,8 @@ public final class ShardIds {
         } else if (!before.doubt().isEmpty()) {
             LOG.warn("{}: what was acknowledged last may be lost{}", before.doubt(), endOfGaps());
         }
+        // The file of acknowledgements may lack its newest writes. Mark all slots as uncertain, so that the doubt
+        // survives another kill. An opening that finds no loss clears its stripe's mark.
         if (before.doubtsAcknowledgements()) {
             store.marks().ifPresent(marks -> opened.listing().streams().forEach(this::addSlots));
             acknowledged.markAllUncertain();
@@ -268,6 +276,8 @@ public final class ShardIds {
         store.beginWork(work, ids, isCutOff);
         store.marks()
                 .ifPresent(marks -> work.every(ProgressMarks.BEAT_MS, "the reservation of ids can't be renewed", () -> {
+                    // If events were acknowledged since the last write of the reservation file, write it again. That
+                    // raises its count of writes, which the heartbeat then stores in Redis.
                     Future<?> written = acknowledged.hasChanged() && marks.isRewriteDue()
                             ? work.onWorker(this::rewrite)
                             : Future.succeededFuture();
@@ -280,6 +290,10 @@ public final class ShardIds {
         acknowledged.force();
     }
 
+    /**
+     * Returns the progress marks to store with a write of the reservation file, and records that the write covers all
+     * acknowledgements so far.
+     */
     private Progress advance(Progress progress) {
         acknowledged.forgetChanges();
         return store.marks().map(marks -> marks.advance(progress)).orElse(Progress.NONE);
@@ -326,11 +340,19 @@ public final class ShardIds {
         }
     }
 
+    /**
+     * Stores a reservation in the data directory, and then wherever the next owner looks for it.
+     *
+     * @param highMs the new limit of ids
+     * @param startMs the time at which this process's ids and frontiers begin
+     */
     private Future<Void> reserve(long highMs, long startMs) {
         return redisAtRisk()
                 .compose(redisRun -> vertx.executeBlocking(Executors.callable(() -> {
                     file.write(before.running(highMs, startMs, redisRun), this::advance);
                     acknowledged.reached(archived);
+                    // The first reservation has put the accepted loss into effect. Remove its marker, or it would also
+                    // cover a later loss.
                     if (!hasReserved) {
                         AcceptedLoss.remove(opened.data());
                         hasReserved = true;

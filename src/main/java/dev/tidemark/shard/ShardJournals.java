@@ -114,6 +114,7 @@ final class ShardJournals implements GroupStore {
 
         @Override
         public Future<Position> end() {
+            // Try again if the journal has become idle between the opening and this read.
             return journal.open()
                     .compose(opened -> journal.snapshot().isOpen() ? Future.succeededFuture(journal.newest()) : end());
         }

@@ -55,7 +55,10 @@ public final class AppendQueue {
     /** The bytes that this queue's appends hold of the memory budget. */
     private long heapBytes;
 
-    /** The resource that the first waiting append lacks; null if that append may be tried. */
+    /**
+     * The resource that the first waiting append lacks; null if that append may be tried. While it is set, no append is
+     * sent, so none overtakes the one that waits for room. The first tick after {@link #retryAtNs} clears it.
+     */
     private @Nullable RefusalReason lacking;
 
     /** Monotonic time at which {@link #lacking} is cleared for another try. */
@@ -92,6 +95,7 @@ public final class AppendQueue {
             }
             return false;
         }
+        // The request is no retry. The caller may have attached a refusal that applies only to a new request.
         if (append.request != null && append.request.refusalIfNew() != null) {
             append.fail(append.request.refusalIfNew());
             return false;
@@ -106,6 +110,7 @@ public final class AppendQueue {
             append.fail(Problem.unavailable(storedBefore(append), "the live log doesn't answer"));
             return false;
         }
+        // A single append always fits, however large it is.
         boolean fits = inFlight.isEmpty()
                 || (inFlightEvents + append.events.size() <= loop.limits.inFlightEventsMax()
                         && inFlightBytes + append.bytes <= loop.limits.inFlightBytesMax());
@@ -121,6 +126,7 @@ public final class AppendQueue {
             append.bounced = null;
             waiting.forEach(later -> later.bounced = null);
         }
+        // The time spent waiting for room doesn't count towards the timeout for Redis's response.
         append.sinceNs = append.isDelayed ? context.clock.monotonicNs() : append.sinceNs;
         // Without ids, the append gives its room back. Unless it was refused, it waits for the id reservation.
         if (!numbering.number(append)) {
@@ -145,6 +151,7 @@ public final class AppendQueue {
      * anyway.
      */
     public boolean maySend(PendingAppend append) {
+        // A bounced append waits for the outcome of those in flight: if a later one is stored, it must not be retried.
         if (lacking != null || (append.bounced != null && !inFlight.isEmpty())) {
             return false;
         }
@@ -292,6 +299,8 @@ public final class AppendQueue {
         lacking = full;
         retryAtNs = context.clock.monotonicNs() + pauseNs;
         loop.counters.redisWaits.add(full == RefusalReason.REDIS_MEMORY ? 1 : 0);
+        // Keep the order of arrival: take off the appends that stay ahead, insert this one, and put them back. Only a
+        // bounced append has a pause.
         Deque<PendingAppend> earlier = new ArrayDeque<>(0);
         while (!waiting.isEmpty() && isBefore(waiting.element(), append, pauseNs > 0)) {
             earlier.push(waiting.remove());
@@ -303,7 +312,9 @@ public final class AppendQueue {
     }
 
     /**
-     * True if a waiting append stays ahead of one that now begins to wait for room.
+     * True if a waiting append stays ahead of one that now begins to wait for room. An append that was sent came before
+     * all unsent ones. An append that waits for room for the first time stays after those that arrived earlier and wait
+     * for room too.
      *
      * @param wasSent true if {@code append} has just bounced, so that it follows only those that bounced before it
      */
@@ -347,6 +358,7 @@ public final class AppendQueue {
         if (!RoomWait.isForFullRedis(refusal)) {
             failWaiting(refusal);
         }
+        // Go once through the queue: each append is taken from the front, and put back at the end if it may wait.
         for (int left = waiting.size(); left > 0; left--) {
             PendingAppend append = takeWaiting();
             if (mayWaitFor(RefusalReason.REDIS_MEMORY, append)) {
@@ -522,12 +534,15 @@ public final class AppendQueue {
      */
     public void expire(long waitMs, String why) {
         long roomMs = waiting.isEmpty() || !waiting.element().isDelayed ? 0 : loop.limits.roomMs();
+        // Once the pause is over, let the first waiting append try again.
         lacking = context.clock.monotonicNs() - retryAtNs < 0 ? lacking : null;
         while (!waiting.isEmpty() && context.sinceMs(waiting.element().sinceNs) > waitMs + roomMs) {
             PendingAppend append = takeWaiting();
             append.fail(notReady(append, why));
         }
         long responseMs = loop.responseMsMax();
+        // An append that Redis has refused until the next fence is certainly not stored, so it times out like a waiting
+        // one. For the others, the outcome is unknown.
         for (PendingAppend append : inFlight) {
             if (context.sinceMs(append.sinceNs) <= (append.refusedForNow ? waitMs : responseMs)) {
                 break;

@@ -60,6 +60,8 @@ final class ClientSlots {
      */
     boolean hasOneFor(String client, int taken) {
         int left = maxInAll() - taken;
+        // Example with max 800: the reserve is 100. With 860 slots taken, 40 are left, and a connection that holds
+        // fewer than 40 gets one. Once 25 or fewer are left, its address too must hold fewer than are left.
         return taken < max
                 || (held(client) < left && (left > reserve / FOR_OTHER_ADDRESSES_PART || held(address(client)) < left));
     }

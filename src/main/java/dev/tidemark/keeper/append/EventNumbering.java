@@ -45,8 +45,10 @@ public final class EventNumbering {
 
     private long nextOrdinal = 1;
     /**
-     * {@link NewEntries#packedBefore} for the next append. {@link #packedStored} is the value to use if all appends in
-     * flight fail.
+     * The number of the stripe's events that share a Redis entry with a later event, because they lie in a pack.
+     * Entries carry this count, so that the two ends of a live log show its number of events. This value includes the
+     * appends in flight. {@link #packedStored} includes only the stored ones, and replaces this value if the others
+     * fail.
      */
     private long packed;
 
@@ -72,10 +74,14 @@ public final class EventNumbering {
      */
     public void open(StripeOpening opened) {
         mint.startAfter(opened.lastPossible);
+        // New ids must lie after those that an earlier process may have assigned, and after those of a deleted stream
+        // of the same name.
         context.reached(reservation.mintFromMs());
         context.reached(stream.idsFromMs);
         if (opened.lastOrdinal == 0 && !reservation.isAllFolded()) {
-            // The previous process may just have deleted a stream of this name whose ids were ahead of the clock.
+            // The stream is empty, and the previous process didn't stop cleanly with everything folded. It may just
+            // have deleted a stream of this name whose ids were ahead of the clock. Nothing remembers these ids, so
+            // begin above all ids of that process.
             context.reached(reservation.startMs());
         }
         nextOrdinal = Math.max(opened.lastOrdinal, opened.losses.freeOrdinal()) + 1;
@@ -94,8 +100,9 @@ public final class EventNumbering {
 
     /** True if ids up to this time may be assigned now. */
     private boolean mayMint(long endMs) {
-        // No ids while the record still has an earlier loss instead of the new one: the next opening would use the
-        // wrong end for the gap.
+        // The opening has found a new loss, but the stream's record still has an earlier one. If an event followed now
+        // and the process died, the next opening would give the gap the earlier loss's end. So assign no ids until the
+        // record is written.
         return reservation.covers(endMs)
                 && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null);
     }
@@ -236,6 +243,7 @@ public final class EventNumbering {
 
     private Problem notImportable(NewEvent event, Position id, Position last) {
         String shown = EventId.fits(last) ? EventId.of(last).toString() : "none";
+        // The id is new to the stream, and is refused only because of a fence. That surprises users, so explain it.
         boolean belowFence = !id.isAfter(last) && Mint.isFence(last) && id.isAfter(stream.newest());
         return new Problem(
                         Problem.Kind.NONMONOTONIC,
@@ -257,8 +265,10 @@ public final class EventNumbering {
      * @param noneInFlight true if no append that was minted later may still be stored
      */
     public void refused(PendingAppend append, boolean noneInFlight) {
+        // The void ordinals that the refused append carried must go with the next one. Its own become void too.
         voided.giveBack(append.minted.get(0).voided());
         voided.add(append.ordinals());
+        // With nothing in flight, void ordinals at the end can simply be assigned again.
         if (noneInFlight) {
             nextOrdinal = voided.takeBack(nextOrdinal);
             packed = packedStored;
@@ -273,10 +283,12 @@ public final class EventNumbering {
      */
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());
+        // Continue after the last stored event, or after the ordinal that was skipped for a loss at the end.
         nextOrdinal = Math.max(lastOrdinal, memory.losses().freeOrdinal()) + 1;
         packed = packedStored;
         for (PendingAppend append : notStored) {
             voided.giveBack(append.minted.get(0).voided());
+            // Ordinals below a stored event become void. Higher ones are assigned again.
             if (append.ordinals().last() < nextOrdinal) {
                 voided.add(append.ordinals());
             }

@@ -88,6 +88,7 @@ public final class ProducerHistory {
             requests -= of.size();
             of.add(request);
             requests += of.size();
+            // Requests may be added in any order. Only the writer's newest one sets its client and its time.
             if (request.storedMs() >= of.lastMs) {
                 if (counted != null) {
                     counted.free(of.client);
@@ -101,6 +102,8 @@ public final class ProducerHistory {
                     writers.put(of.id, of);
                 }
             }
+            // Evict the least recently active writer if even the reserve is used up. The first comparison avoids
+            // creating the count of slots for a table that isn't full.
             if (writers.size() > max && writers.size() > slots().maxInAll()) {
                 forget(writers.keySet().iterator().next());
             }

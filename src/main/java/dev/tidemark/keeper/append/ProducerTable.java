@@ -33,6 +33,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * All requests wait until the history has been restored from archive and live log. Owned by the stripe's keeper.
+ *
+ * <p>A producer's requests have an <i>epoch</i>, which rises when the producer restarts, and a number ({@code seq})
+ * that counts up within the epoch. The <i>history</i> is the {@link ProducerHistory}: the last stored requests of each
+ * writer.
  */
 final class ProducerTable {
     /** How much of the history from before the opening is known. */
@@ -216,6 +220,8 @@ final class ProducerTable {
             return decideNew(append, nowMs);
         }
         long newest = known.newestSeq();
+        // Example: if 7 is the newest stored number, 8 is sent, 9 is refused as a gap, and 7 or less is a retry. A new
+        // epoch must begin at 0.
         long next = producer.epoch() > known.epoch() ? 0 : newest + 1;
         if (producer.epoch() < known.epoch()) {
             append.fail(Refusals.fenced(producer, known.epoch()));
@@ -226,6 +232,8 @@ final class ProducerTable {
             return true;
         } else {
             StoredRequest first = known.find(producer.seq());
+            // A retry that is too old to be remembered can't get its ids. With countsFromZero(), the writer's protocol
+            // never repeats them, so every retry gets the same refusal.
             if (first == null || append.order.countsFromZero()) {
                 append.fail(Refusals.expired(producer, known.oldestSeq(), newest));
             } else {
@@ -237,6 +245,7 @@ final class ProducerTable {
 
     /** Decides on the request of a writer that isn't remembered, and so needs a slot in the history. */
     private boolean decideNew(PendingAppend append, long nowMs) {
+        // An unknown producer may usually begin at any number. Some protocols demand 0.
         if (append.order.countsFromZero() && request(append).producer().seq() > 0) {
             append.fail(Refusals.gap(request(append).producer(), 0));
             return false;
@@ -386,6 +395,7 @@ final class ProducerTable {
     }
 
     private boolean isRemembered(Producer producer) {
+        // With the time 0, no remembered request counts as expired.
         WriterRequests known = history.find(producer, 0);
         return known != null && known.epoch() == producer.epoch() && producer.seq() <= known.newestSeq();
     }

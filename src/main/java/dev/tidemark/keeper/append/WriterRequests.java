@@ -80,6 +80,7 @@ final class WriterRequests {
     /** Adds a request of this writer, unless it is known or outdated. */
     void add(StoredRequest request) {
         Producer producer = request.producer();
+        // Ignore an older use of a key, or an older epoch. A newer one replaces all rows.
         if (size > 0) {
             boolean isKey = producer.isIdempotencyKey();
             if (isKey ? request.storedMs() <= lastMs : producer.epoch() < epoch) {

@@ -79,6 +79,8 @@ public final class IdleTails {
             if (nowNs - tail.sinceNs < idleMs * 1_000_000) {
                 return;
             }
+            // takeReadDepth() is 0 if nobody has read the tail since the last check. Otherwise the tail gets another
+            // period.
             if (stream.published(0).takeReadDepth() == 0) {
                 drop(stream);
             } else {

@@ -23,7 +23,7 @@ public final class MemoryBudget {
     /** Appends that wait for room may take {@code memory.max} divided by this. */
     private static final int WAITING_PART = 2;
 
-    /** See {@link #isWorthPacking}. */
+    /** Bytes in memory above which unread events are always kept compressed. */
     private static final long UNPACKED_BYTES_MAX = 8 << 20;
     /** Folded events are released early once the streams' own objects take more than the heap divided by this. */
     private static final int STREAMS_PART = 8;
@@ -35,7 +35,9 @@ public final class MemoryBudget {
 
     /** The bytes that one stripe has added to Redis since the last check. Owned by the stripe's keeper. */
     public static final class Share {
+        /** Identifies the check of Redis that {@link #added} counts from: it is that check's counter of free bytes. */
         private @Nullable AtomicLong check;
+
         private long added;
     }
 
@@ -106,6 +108,8 @@ public final class MemoryBudget {
      */
     public boolean hasRoomFor(long more, long held) {
         long now = bytes();
+        // Three ways to fit: half of the reserve stays free, the stripe holds no more than is free, or the append is
+        // huge. Example with a bound of 800 and 770 in use: only a stripe with at most 30 in all gets room.
         return now + more <= bytesMax - reserve / 2
                 || held + more <= bytesMax - now
                 || (more > bytesMax / 2 && now <= bytesMax / 2);
@@ -148,6 +152,8 @@ public final class MemoryBudget {
      * Otherwise streams and events together would leave the garbage collector too little free heap.
      */
     long bytesOverHeapShare() {
+        // `crowding` is the amount by which the streams' objects exceed their part of the heap. It lowers the bound for
+        // events, but not below the part that they may always keep.
         long crowding = StreamCount.sum(pool.streams) - StreamCount.HEAP_BYTES / STREAMS_PART;
         return crowding <= 0 ? 0 : bytes() - Math.max(bytesMax / KEPT_PART, bytesMax - crowding);
     }

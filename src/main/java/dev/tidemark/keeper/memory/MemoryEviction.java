@@ -116,6 +116,8 @@ public final class MemoryEviction {
         freeFolded(shareOf(budget.bytesOverHeapShare()));
         boolean isShort = refused || budget.isShort();
         refused = false;
+        // If freeing wasn't enough, limit each stripe's provisional events to the bytes that are still free. Events
+        // beyond the limit become final early, so that they can be folded and released.
         provisionalBytesMax = Math.min(isShort ? budget.left() : Long.MAX_VALUE, budget.provisionalBytesMax());
         if (provisionalBytesMax < Long.MAX_VALUE) {
             windows.forEach(StripeMemory::settleEarly);
@@ -166,7 +168,8 @@ public final class MemoryEviction {
         while (at != null && freed < wanted) {
             if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
                 Oldest next = sealed.higher(at);
-                // The stripe moves back in the queue, where this loop meets it again.
+                // Release this stripe's chunks only up to the time of the next stripe's oldest chunk, so that the
+                // oldest of all go first. The stripe then moves back in the queue, where this loop meets it again.
                 freed += at.memory.releaseOldest(wanted - freed, next == null ? Long.MAX_VALUE : next.ms, unfoldedToo);
             }
             at = sealed.higher(at);

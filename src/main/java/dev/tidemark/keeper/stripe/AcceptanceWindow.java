@@ -30,12 +30,15 @@ public final class AcceptanceWindow {
     private final Clock clock;
     private final StripeFrontier frontier;
     /**
-     * The highest sequence of this node that is taken in a millisecond, as entry id or as event id. Only for milliseconds above the
-     * frontier.
+     * For each millisecond above the frontier, the highest sequence that this stripe has used, in an entry id or in an
+     * event's id. An id consists of a millisecond, a node number and a sequence; {@link #node} is this stripe's node
+     * number. A new event that claims a millisecond gets the next sequence there.
      */
     private final TreeMap<Long, Integer> used = new TreeMap<>();
 
     private final ArrivalLog arrivals;
+
+    /** The result for {@link #wasLate}. */
     private boolean late;
 
     /** @param arrivals the arrivals above the frontier; still empty */
@@ -70,14 +73,18 @@ public final class AcceptanceWindow {
 
     /** Returns an event's id. {@code entry} is the entry id that was just minted for the event. */
     public Position place(NewEvent event, Position entry, StreamSettings settings) {
+        // No new event gets an id below the frontier, so forget those milliseconds.
         used.headMap(frontier.position().ms()).clear();
         use(entry);
         late = false;
+        // Nothing to sort: there is no window, or the event claims no time before its arrival.
         if (settings.acceptanceWindowMs() == 0 || event.time() == Event.NO_TIME || event.time() >= entry.ms()) {
             return entry;
         }
-        // An event's id is at most one window below its entry id, even if ids are ahead of the clock: starts and folds
-        // rely on that.
+        // An event's id is at most one window below its entry id, even if ids are ahead of the clock. Openings and
+        // folds rely on that bound to know how much of the live log they must read.
+        // Example: with a window of 5 s and an entry id at 20 s, a claim of 14 s is always late. One of 16 s is sorted
+        // in, unless the frontier has passed it.
         long lowestMs = Math.max(frontier.openFromMs(), entry.ms() - settings.acceptanceWindowMs());
         late = event.time() <= frontier.position().ms() || event.time() < lowestMs;
         return late ? entry : firstFree(event.time(), entry);
@@ -88,6 +95,10 @@ public final class AcceptanceWindow {
         return late;
     }
 
+    /**
+     * The first unused id at or after the claimed millisecond. Returns the entry id if all ids before its millisecond
+     * are used.
+     */
     private Position firstFree(long claimedMs, Position entry) {
         for (long ms = claimedMs; ms < entry.ms(); ms++) {
             int sequence = used.getOrDefault(ms, -1) + 1;

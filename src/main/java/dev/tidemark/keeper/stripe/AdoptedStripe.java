@@ -32,10 +32,16 @@ public final class AdoptedStripe extends StripeOwner {
     private final Keeper keeper;
     private @Nullable Future<Void> opening;
 
-    /** The stream's newest entry; null if it has never had one. */
+    /**
+     * The stream's newest entry; null if it has never had one. If the archive ends with a loss, this entry has the
+     * loss's last ordinal, so that counting continues after the loss.
+     */
     private @Nullable Entry newest;
 
-    /** The newest event that the archive is known to have had; see {@link Archived#once}. */
+    /**
+     * The newest event that the archive is known to have had once. It is above the watermark if archive files were
+     * lost.
+     */
     private Position once = Position.ZERO;
 
     private boolean closed;
@@ -70,7 +76,8 @@ public final class AdoptedStripe extends StripeOwner {
         if (closed) {
             throw stream.gone();
         }
-        // The archive may have the record of a loss after the last event, or without any event.
+        // Three cases: the archive is empty, it has only records of losses, or it has an event. A loss may be recorded
+        // after the last event, so the ordinal is the archive's highest one, and not always the event's.
         newest = archived.lastOrdinal() == 0
                 ? null
                 : last == null
@@ -80,7 +87,8 @@ public final class AdoptedStripe extends StripeOwner {
         memory.openEmpty(archived);
         Gap untold = archived.untold();
         if (untold != null) {
-            // The archive ends with the ordinals of this gap.
+            // The archive ends with the record of a loss, and no event follows it. Readers at the stream's end read
+            // from memory, so memory must list that loss too. Its ordinals are the archive's last ones.
             OrdinalRange ordinals = OrdinalRange.lostThrough(archived.endOrdinal(), untold.events());
             Loss loss = new Loss(0, untold.from(), untold.to(), ordinals, Loss.Kind.UNREAD);
             memory.storeLosses(List.of(placed(loss, archived.watermark()).with(Loss.State.ARCHIVED)));
@@ -89,8 +97,10 @@ public final class AdoptedStripe extends StripeOwner {
         memory.publish();
         Position end = stream.snapshot().end();
         if (stream.adoption() == null && once.isAfter(end)) {
-            // This stream holds the old events of a recreated key. No key is read for it, so the missing events can't
-            // come back.
+            // Archive files were lost: the archive once reached beyond its present end. An adopted stream would read
+            // its key again, and so find the events or their loss. But this stream only holds the old events of a
+            // recreated key, and reads no key. So report the loss here, with ordinals that stand for an unknown number
+            // of events.
             OrdinalRange unknown =
                     new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
             long unused = take(List.of(), List.of(new Loss(0, end, once, unknown, Loss.Kind.UNREAD)));
@@ -112,7 +122,12 @@ public final class AdoptedStripe extends StripeOwner {
 
     // ---- entries ----
 
-    /** See {@link dev.tidemark.stream.AdoptedWriter#write}. */
+    /**
+     * Adds entries that were read from the adopted key, and the losses among them, and publishes both to readers. Each
+     * list is sorted by ordinal.
+     *
+     * @return the payload bytes that aren't folded yet
+     */
     public long take(List<Entry> entries, List<Loss> lost) {
         if (!memory.isOpen()) {
             throw closed ? stream.gone() : new Problem(Problem.Kind.UNAVAILABLE, "the stream isn't open");
@@ -123,7 +138,8 @@ public final class AdoptedStripe extends StripeOwner {
         long ordinal = memory.lastOrdinal();
         Position id = stream.snapshot(0).tail();
         int taken = 0;
-        // Merge losses and entries by ordinal. The extra round takes the losses after the last entry.
+        // Merge losses and entries by ordinal. `id` and `ordinal` are those of the item before the next one. The loop
+        // runs once more than there are entries, to take the losses after the last entry.
         for (int i = 0; i <= entries.size(); i++) {
             long next = i < entries.size() ? entries.get(i).ordinal() : Long.MAX_VALUE;
             while (taken < lost.size() && lost.get(taken).ordinals().first() < next) {
@@ -154,6 +170,7 @@ public final class AdoptedStripe extends StripeOwner {
             throw new IllegalArgumentException(
                     "entry " + entry.id() + " #" + entry.ordinal() + " can't follow " + id + " #" + ordinal);
         }
+        // Ordinals that are skipped without a loss never had an entry: from 7 to 10, the ordinals 8 and 9 are void.
         EventExtras extras = entry.ordinal() == ordinal + 1
                 ? null
                 : new EventExtras(null, List.of(new OrdinalRange(ordinal + 1, entry.ordinal() - 1)));
@@ -168,7 +185,7 @@ public final class AdoptedStripe extends StripeOwner {
                 entry.payload());
     }
 
-    /** See {@link dev.tidemark.stream.AdoptedWriter#foldSoon}. */
+    /** Requests an immediate fold of the events in memory. */
     public void foldSoon() {
         if (memory.isOpen()) {
             stream.folding.foldSoon();
@@ -176,7 +193,8 @@ public final class AdoptedStripe extends StripeOwner {
     }
 
     /**
-     * Marks a loss whose range begins before an event that was read.
+     * Marks a loss whose range begins before an event that was read. The lost entries then lay at unknown places among
+     * existing events, and readers get the loss as a whole, at its end.
      *
      * @param previous the event before the loss's ordinals
      */

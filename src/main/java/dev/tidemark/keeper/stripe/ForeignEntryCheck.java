@@ -31,17 +31,29 @@ public final class ForeignEntryCheck {
     private final StripeContext context;
     private final StripeMemory memory;
     private final VoidedOrdinals voided;
-    /** Number of entries minus number of ordinals, at the last check. */
+    /**
+     * The <i>surplus</i> is the number of entries minus the number of ordinals from the first entry to the last.
+     * Entries 5, 6 and 8 give -1, and a foreign entry between them makes it 0. So a rising surplus suggests a foreign
+     * entry, and a falling one a removed entry.
+     *
+     * <p>This field is the value to compare with: the lowest surplus since the last search. The surplus also falls for
+     * ordinals that never had an entry. The next two fields record which of these it includes already.
+     */
     private long surplus;
     /**
      * Number of void ordinals that were archived before the last check. That check has already counted them as missing.
      */
     private long voidedSeen;
 
-    /** True once a check has counted the ordinal that was left free for a loss. */
+    /**
+     * True once a check has counted the <i>free ordinal</i>: the one that the stripe's opening has skipped, to stand
+     * for a possible loss.
+     */
     private boolean hasSeenFreeOrdinal;
 
     private boolean isChecking;
+
+    /** Earliest monotonic time at which a risen surplus leads to a search. */
     private long searchAtNs;
 
     ForeignEntryCheck(StripeContext context, StripeMemory memory, VoidedOrdinals voided) {
@@ -52,8 +64,8 @@ public final class ForeignEntryCheck {
     }
 
     /**
-     * Checks the key, unless a check is in progress. True if the stripe must be fenced again, because the key is gone
-     * or had a higher position.
+     * Checks the key, unless a check is in progress. True if the stripe must be fenced again: the key is gone, or a
+     * foreign entry lay above the stripe's newest one.
      */
     Future<Boolean> checkKey(StripeAppender appender) {
         if (isChecking) {
@@ -95,7 +107,8 @@ public final class ForeignEntryCheck {
             LOG.warn("stripe {}: others removed its key, or put another in its place", context.stripe);
             return Future.succeededFuture(lastOrdinal > memory.archivedOrdinal());
         }
-        // Ordinals of refused appends that the last check may not have counted as missing.
+        // `leftOut` is the amount by which the surplus may have fallen without any loss. It counts the void ordinals
+        // that the last check may not have seen, and once the free ordinal.
         long leftOut = voided.count() + voided.archivedCount() - voidedSeen;
         long free = memory.losses().freeOrdinal();
         if (!hasSeenFreeOrdinal && census.firstOrdinal() < free && free < census.lastOrdinal()) {
@@ -104,16 +117,20 @@ public final class ForeignEntryCheck {
         }
         boolean fewer = census.surplus() < surplus - leftOut;
         surplus = Math.min(surplus, census.surplus());
+        // Done if entries are missing in the middle, or if both ends of the live log are as expected.
         if (fewer || !lacksAnEnd(census, lastOrdinal)) {
             return Future.succeededFuture(fewer);
         }
-        // The fold reports a new watermark to the keeper before it trims, but that report may still be queued on this
-        // loop. It has arrived after one more round trip to Redis.
+        // An end is missing, but the cause may be the fold's own trim. The fold reports a new watermark to the keeper
+        // before it trims, yet that report may still be queued on this loop. The second census only serves to wait for
+        // the report. Then the first census is judged again.
         return appender.census(context.stripe).map(later -> lacksAnEnd(census, lastOrdinal));
     }
 
     /** True if the live log began after the oldest unfolded event, or ended before the newest one. */
     private boolean lacksAnEnd(LiveLogCensus census, long lastOrdinal) {
+        // Ordinals that Redis needn't have: archived ones, void ones and the free one. `unfolded` is the first other
+        // ordinal.
         OrdinalSet needless = OrdinalSet.through(memory.archivedOrdinal());
         needless.addAll(voided.all());
         if (memory.losses().freeOrdinal() > 0) {
@@ -127,6 +144,7 @@ public final class ForeignEntryCheck {
 
     /** Moves foreign entries to quarantine. True if one of them was above the stripe's newest entry. */
     private Future<Boolean> search(StripeAppender appender) {
+        // With `false`, only entries that don't look like a keeper's are moved.
         return context.quarantine(appender, Position.ZERO, false).compose(highest -> {
             if (highest.equals(Position.ZERO)) {
                 searchAtNs = context.clock.monotonicNs() + FRUITLESS_NS;
@@ -176,6 +194,7 @@ public final class ForeignEntryCheck {
 
         public void tick() {
             long nowNs = clock.monotonicNs();
+            // Number of batches that are due. After a long pause, the batches beyond LOOKS_MAX are dropped.
             long checks = Math.min(LOOKS_MAX, (nowNs - checkedNs) / LOOK_NS);
             checkedNs = checks == LOOKS_MAX ? nowNs : checkedNs + checks * LOOK_NS;
             if (round.isEmpty() && nowNs - roundAtNs >= 0) {

@@ -21,6 +21,8 @@ final class LastIdRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LastIdRepair.class);
     /**
      * Foreign ids up to this far ahead are skipped, without a reset: they follow the clock of Redis, and clocks differ.
+     *
+     * <p>This is the tolerance for an id that another program has written; compare {@link #OURS_AHEAD_MS_MAX}.
      */
     private static final long AHEAD_MS = 10_000;
     /**
@@ -51,6 +53,7 @@ final class LastIdRepair {
     Future<LiveLogState> startAbove() {
         return ownState().compose(there -> {
             Position highest = highest(there);
+            // A last id that is far ahead isn't skipped unchecked. First find out which entries are a keeper's.
             if (highest.ms() > expectedMs + AHEAD_MS) {
                 return newestOfOurs(Position.MAX).compose(ours -> startAbove(there, ours));
             }
@@ -87,6 +90,8 @@ final class LastIdRepair {
      * @param ours the newest entry that a keeper may have written
      */
     private Future<LiveLogState> startAbove(LiveLogState there, Position ours) {
+        // The key is `foreign` if its newest entry isn't a keeper's. Otherwise the high id may come from an earlier
+        // process, which gets much more tolerance.
         boolean foreign = there.last().isAfter(ours);
         long aheadMs = foreign ? AHEAD_MS : OURS_AHEAD_MS_MAX;
         if (highest(there).ms() <= Math.max(expectedMs, ours.ms()) + aheadMs) {
@@ -94,6 +99,8 @@ final class LastIdRepair {
             return Future.succeededFuture(there);
         }
         LOG.warn("stripe {}: others put its position to {}; it is put back", context.stripe, highest(there));
+        // Continuing above that id would put all new events far into the future. So move the entries after ours to
+        // quarantine, and set the key's last id to a fence just above ours.
         mint.startAfter(ours);
         return context.quarantine(appender, ours, /* everything= */ true)
                 .compose(clean -> appender.restorePosition(context.stripe, ours, mint.fence(0)))

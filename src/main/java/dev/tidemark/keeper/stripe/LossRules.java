@@ -17,11 +17,19 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which events of a stripe are lost when it opens. A loss before an existing event shows as missing ordinals,
- * once the entries are loaded. A loss at the end needs other evidence, which the fence would destroy, so it is decided
- * first. All methods are pure functions of the {@link StripeEvidence}. The <i>key</i> is the stripe's live log in
- * Redis. The <i>recorded loss</i> is one that an earlier opening has written to the stream's record. A <i>hole</i> is a
- * run of missing ordinals.
+ * Decides which events of a stripe are lost when it opens. All methods are pure functions of the
+ * {@link StripeEvidence}.
+ *
+ * <p>A loss before an existing event shows as a <i>hole</i>, a run of missing ordinals, once the entries are loaded. A
+ * loss at the stripe's end leaves no hole, so it needs other evidence, such as the last id that Redis has seen. The
+ * fence overwrites that id, so the loss at the end is decided first. The number of events in such a loss is unknown.
+ * The stripe skips one ordinal to stand for them, the <i>free ordinal</i>: if event 7 is the newest that is left, 8
+ * stays free and the next event gets 9.
+ *
+ * <p>The <i>key</i> is the stripe's live log in Redis. Its {@code last} is the id of its newest entry. Its
+ * {@code lastGenerated} is the highest id that it ever had, which a trim doesn't lower, and a fence raises. The
+ * <i>recorded loss</i> is one that an earlier opening has written to the stream's record. It {@code isPassedOver} if it
+ * was a loss at the end, and its {@code ordinal} is then the free ordinal.
  */
 final class LossRules {
     private LossRules() {}
@@ -72,11 +80,14 @@ final class LossRules {
         for (EndRule rule : EndRule.values()) {
             through = Position.max(through, rule.through.apply(e));
         }
+        // A new or finished stream can't have lost its end. A position that isn't after the beginning of all ids means
+        // that no rule has applied.
         if (e.stripe().isEndKnown() || !through.isAfter(EventId.BEGINNING)) {
             return Position.ZERO;
         }
-        // All stripes share the watermark, so another stripe's events may have moved it past the entry that this stripe
-        // lacks.
+        // Usually the evidence counts only if it points beyond the newest event that was found. There is one exception.
+        // All stripes share the watermark, so another stripe's events may have moved it past an acknowledged entry that
+        // this stripe lacks. That entry is lost all the same, and the loss then ends just after the newest position.
         return through.isAfter(e.newest())
                 ? through
                 : when(lacksAcknowledged(e), e.newest().next());
@@ -105,6 +116,8 @@ final class LossRules {
      */
     static boolean needsCopiedWatermark(StripeEvidence e) {
         LiveLogState key = e.key().state();
+        // A fence as the key's last id hides the id of the last entry, so ENTRY_IS_GONE can't apply. An exact
+        // acknowledgement or a clean stop would settle the question without a further read.
         return e.stripe().isYoung()
                 && !e.acknowledged().isExact()
                 && !e.start().isAllFolded()
@@ -115,6 +128,9 @@ final class LossRules {
 
     /** True if a rule will compare the ordinal of the key's newest entry, which costs the opening a read. */
     static boolean needsNewestOrdinal(StripeEvidence e) {
+        // The key has an entry, and one of these holds: the recorded loss isn't archived, the watermark is shared with
+        // other stripes, the key ends before the archive, archive files are lost, or an acknowledged entry isn't
+        // archived.
         return !e.key().state().last().equals(Position.ZERO)
                 && ((e.recorded() != null
                                 && e.recorded().through().isAfter(e.archived().watermark()))
@@ -151,6 +167,8 @@ final class LossRules {
         if (!key.exists() || e.stripe().stripes() == 1) {
             return !key.exists() || key.lastGenerated().isBefore(e.archived().watermark());
         }
+        // Several stripes. The key is older if it was never written, or ends with a lower ordinal than the archive. A
+        // key that is trimmed empty has no ordinal, and shows nothing.
         long newest = e.key().newestOrdinal();
         return (key.lastGenerated().equals(Position.ZERO) || newest > 0)
                 && newest < e.archived().lastOrdinal();
@@ -180,7 +198,13 @@ final class LossRules {
 
     // ---- after the load ----
 
-    /** The range of the ordinals that are missing before an event, and the highest of them; 0 if there is none. */
+    /**
+     * One range that spans all holes of the stripe.
+     *
+     * @param after position below the first missing event
+     * @param through position at or above the last missing event; {@link Position#ZERO} if there is no hole
+     * @param last the highest missing ordinal; 0 if there is no hole
+     */
     private record Holes(Position after, Position through, long last) {}
 
     /**
@@ -201,13 +225,15 @@ final class LossRules {
         Position atEnd = when(!isFinished, lostAtEnd(e));
         StoredLoss stored = e.unarchived();
         StoredLoss followed = followed(e, loaded);
-        // First find the holes. Void ordinals, and that of a recorded loss which an event follows, are none.
+        // First find the holes. Two kinds of missing ordinals are no new holes, and go into `known`: void ones, and the
+        // free ordinal of a recorded loss that an event follows.
         OrdinalSet known = new OrdinalSet();
         if (followed != null) {
             known.add(followed.ordinal());
         }
         loaded.events().forEach(event -> known.addAll(event.voided()));
         Holes holes = loaded.isWindowed() ? holesInWindow(e.archived(), loaded, known) : holesInOrder(loaded, known);
+        // The result's range, from `after` to `through`, begins as that of the holes. The steps below adjust it.
         Position after = holes.after;
         Position through = holes.through;
         boolean hasEnd = !atEnd.equals(Position.ZERO);
@@ -215,7 +241,10 @@ final class LossRules {
                 && (followed != null
                         || (hasEnd && stored.ordinal() > loaded.lastOrdinal())
                         || (!stored.isPassedOver() && stored.ordinal() == holes.last))) {
-            // The recorded loss is found again, and keeps its ends. Only a further loss widens it.
+            // The recorded loss is found again, in one of three ways: an event follows it, it is still the stripe's
+            // end, or it is the highest hole. Readers may have got its ends already, so it keeps them. Only a further
+            // loss widens the range. The recorded loss `isAlone` if there is no sign of one: no hole, no lost archive
+            // file, and no ordinal missing just before its free ordinal.
             boolean isAlone = holes.last == 0
                     && e.archived().endOrdinal() == e.archived().lastOrdinal()
                     && (followed != null || stored.ordinal() == loaded.lastOrdinal() + 1);
@@ -223,7 +252,8 @@ final class LossRules {
             through = holes.last <= stored.ordinal() ? stored.through() : Position.max(through, stored.through());
         }
         if (stored != null && holes.last >= stored.ordinal()) {
-            // Perhaps only some of the recorded loss's events have returned.
+            // A hole reaches up to the recorded loss, or beyond. A restored Redis may have brought back some of that
+            // loss's events, so that the hole now begins later. Keep the recorded start.
             after = Position.min(after, stored.from());
         }
         // Widen the range by a loss at the end, and by one that the archive has recorded.
@@ -233,6 +263,7 @@ final class LossRules {
             after = Position.min(after, archived.from());
             through = Position.max(through, archived.to());
         }
+        // With a loss at the end, one loss covers everything, and the next ordinal becomes the free one.
         if (hasEnd) {
             return Losses.of(loss(e, after, through, loaded.lastOrdinal() + 1, Loss.Kind.END));
         }
@@ -243,15 +274,23 @@ final class LossRules {
         if (through.equals(Position.ZERO) || ends.ofAcknowledged().contains(new Gap(after, through, Gap.Reason.LOST))) {
             return ends;
         }
+        // The loss's last ordinal. It is 0 here if the range comes only from the archive's record, and the loss then
+        // takes the archive's last ordinal.
         long last = Math.max(holes.last, ends.freeOrdinal());
         Loss all = loss(
                 e, after, through, last > 0 ? last : Math.max(1, e.archived().endOrdinal()), Loss.Kind.HOLE);
-        // Without a window, events mark both ends of a hole.
+        // Set the loss's state. With a window, the next opening might find other ends, so the loss must go into the
+        // stream's record. Without one, the events around a hole mark its ends for good, and the loss counts as
+        // recorded. A loss that only the archive has shown is archived already.
         boolean needsRecord = loaded.isWindowed() && holes.last > ends.freeOrdinal();
         return Losses.of(needsRecord ? all : all.with(last > 0 ? Loss.State.RECORDED : Loss.State.ARCHIVED))
                 .and(ends.all());
     }
 
+    /**
+     * Builds a loss whose highest ordinal is {@code last}. Its range of ordinals begins at 1, because it only has to
+     * contain the lost ones. The loss counts as recorded if the stream's record has exactly this one.
+     */
     private static Loss loss(StripeEvidence e, Position from, Position through, long last, Loss.Kind kind) {
         Loss loss = new Loss(
                 e.stripe().index(),
@@ -271,8 +310,9 @@ final class LossRules {
     }
 
     /**
-     * The recorded loss, if the entries around its end fit it. They don't if its events are back, or if more is missing before the next
-     * event: an older version may have found a further loss there, and recorded nothing.
+     * The recorded loss, if it was at the stripe's end and an event directly follows it now; otherwise null. The result
+     * is null too if the loss's events are back, or if more is missing before the next event. An older version may have
+     * found a further loss there, and recorded nothing.
      */
     private static @Nullable StoredLoss followed(StripeEvidence e, Loaded loaded) {
         StoredLoss stored = mayBeFollowed(e);
@@ -282,6 +322,9 @@ final class LossRules {
         }
         Event next = around.get(around.size() - 1);
         Position suspected = e.start().suspected();
+        // Line by line, with 8 as the free ordinal: the entry before the loss, if any, has an ordinal below 8. The next
+        // entry lies after the loss's end, and has an ordinal above 8. All ordinals between 8 and that one are void.
+        // And the start suspects no later loss before that entry.
         boolean fits = (around.size() == 1 || around.get(0).ordinal() < stored.ordinal())
                 && next.entry().isAfter(stored.through())
                 && next.ordinal() > stored.ordinal()
@@ -320,10 +363,15 @@ final class LossRules {
             known.add(event.ordinal());
             lastEntry = event.entry();
         }
+        // Search two ranges. With a window, earlier arrivals may be folded later, so some ordinals below the archive's
+        // highest one are still `open`, and must be in Redis. The second range lies above the archive's highest
+        // ordinal.
         long belowArchived = archived.open().stream()
                 .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
                 .reduce(0, Math::max);
         long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal() + 1);
+        // A missing event with an open ordinal may have had any id up to the fence. A missing event above the archive's
+        // ordinals arrived before the newest entry, so its id lies below that entry.
         Position through = belowArchived > 0
                 ? loaded.lastId()
                 : when(aboveArchived > 0, Position.max(archived.watermark(), EventId.lastBelow(lastEntry)));

@@ -20,7 +20,10 @@ public final class Mint {
 
     private final int node;
 
-    /** The millisecond of the last id. {@link #cellSequence} is its sequence. */
+    /**
+     * The millisecond and the sequence of the last id. The sequence {@link #FENCE} means that the millisecond is used
+     * up, so that the next id lies in a later one.
+     */
     private long cellMs = EventId.EPOCH_MS - 1;
 
     private int cellSequence = FENCE;
@@ -63,8 +66,11 @@ public final class Mint {
     }
 
     /**
-     * A fence for a stripe that ends with a loss. Its sequence is derived from the loss's end. An opening that doesn't
-     * find this loss in the record treats the fence as an entry that is gone, and so do older versions.
+     * A fence for a stripe that ends with a loss. Unlike an ordinary fence, it looks like the id of an entry that is
+     * gone, so Redis keeps evidence of the loss. Its sequence is a fingerprint of the loss's end.
+     *
+     * <p>The next opening recognizes the fingerprint if the stream's record has that loss, and reports no further one.
+     * Without the record, or in an older version, it reports a loss up to this fence.
      */
     Position fenceAfterLoss(long atLeastMs, Position through) {
         last = new Position(fence(Math.max(atLeastMs, last.ms() + 1)).ms(), sequenceAfterLoss(through));
@@ -78,6 +84,8 @@ public final class Mint {
 
     /** The sequence that identifies a loss by its end. It belongs to the highest node number, which no stripe has. */
     private static long sequenceAfterLoss(Position through) {
+        // LOW_MASK has all bits of node number and sequence set. Subtract 2 and a hash of the end: the result keeps the
+        // highest node number, and never has the sequence of an ordinary fence.
         return EventId.LOW_MASK - 2 - Math.floorMod(through.ms() + through.seq(), FENCE - 2);
     }
 
@@ -89,6 +97,7 @@ public final class Mint {
 
     /** A time that the next {@code count} ids don't reach if they begin at {@code clockMs}. */
     public long endMs(long clockMs, int count) {
+        // A millisecond has FENCE ids. Add one millisecond for the started one, and one for the exclusive bound.
         return Math.max(clockMs, cellMs) + count / FENCE + 2;
     }
 
@@ -107,6 +116,7 @@ public final class Mint {
         last = id;
         boolean ours = id.seq() >>> EventId.SEQUENCE_BITS == node;
         cellMs = id.ms();
+        // An id of another node number can't be continued within its millisecond, so that one counts as used up.
         cellSequence = ours ? (int) (id.seq() & FENCE) : FENCE;
         return id;
     }

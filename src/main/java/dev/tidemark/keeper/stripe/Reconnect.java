@@ -20,6 +20,12 @@ import org.slf4j.LoggerFactory;
  * may still be in flight. Then the entries that Redis really holds are read. Also remembers since when the stripe is
  * cut off, and why; the keeper's state shows whether it still is. Owned by the {@link StripeKeeper}; on the keeper's
  * event loop.
+ *
+ * <p>Redis may come back with less than it has acknowledged. Memory still has those events, but they are lost if this
+ * process dies before they are safe elsewhere. So Redis must keep evidence. An ordinary fence has a reserved sequence,
+ * which shows the next opening that nothing is missing below it. A fence that <i>marks a loss</i> looks like the id of
+ * an entry that is gone, so the next opening reports a gap. Each reconnect replaces the fence, and has to decide again
+ * which kind to use.
  */
 public final class Reconnect {
     private static final Logger LOG = LoggerFactory.getLogger(Reconnect.class);
@@ -42,16 +48,24 @@ public final class Reconnect {
     private Position startEntry = Position.ZERO;
 
     private Position startPosition = Position.ZERO;
-    /** The newest ordinal in Redis when Redis was found to have lost entries; -1 if that never happened. */
+    /**
+     * The stripe's newest ordinal at the time when Redis was found to have lost entries; -1 if there is no such loss.
+     * While it is still the newest ordinal, no later entry shows the loss as a hole, so each fence must mark the loss.
+     */
     private long lackingSince = -1;
 
-    /** The rules from the opening that recognise lost entries which a restored Redis brings back. */
+    /**
+     * The rules that recognize lost entries if a restored Redis brings them back. Their ordinals are assigned again by
+     * then, so these entries must be removed. These are the rules that the opening has derived.
+     */
     private ReturnedEntryRules givenAtOpening = ReturnedEntryRules.NONE;
     /** {@link #givenAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
     private ReturnedEntryRules given = ReturnedEntryRules.NONE;
 
+    /** True if the last try found that Redis has less than was acknowledged. */
     private boolean redisLostEntries;
-    /** The last fence if it was an ordinary id, which marks a loss; otherwise {@link Position#ZERO}. */
+
+    /** The last fence if it marks a loss; otherwise {@link Position#ZERO}. */
     private Position lossFence = Position.ZERO;
     /** True if the archive has all events, so that the next fence needn't mark a loss. */
     private boolean isArchived;
@@ -91,10 +105,14 @@ public final class Reconnect {
     Future<List<Event>> resume(StripeAppender appender) {
         redisLostEntries = false;
         Position lastEntry = memory.lastEntry();
-        // A fold doesn't clear this state, because the next owner of a cluster's shard has only what was uploaded.
+        // True if an earlier reconnect found entries missing, and nothing was appended since. A fold alone doesn't end
+        // this state: in a cluster, the next owner has only what was uploaded. outdateEvidence() ends it.
         boolean stillLacking = memory.lastOrdinal() == lackingSince;
+        // True if the opening skipped an ordinal for a loss at the end, and no event has followed yet.
         boolean endsWithLoss = memory.losses().freeOrdinal() > memory.lastOrdinal();
         List<Event> found = new ArrayList<>();
+        // The steps: check the key and put new ids above its last one, remove returned entries, fence, and read the
+        // entries between the last acknowledged one and the fence.
         return new LastIdRepair(
                         context,
                         appender,
@@ -106,8 +124,8 @@ public final class Reconnect {
                 .compose(there -> {
                     redisLostEntries = redisLostEntries(there, lastEntry);
                     lackingSince = redisLostEntries ? memory.lastOrdinal() : lackingSince;
-                    // A fence with an ordinary id shows the next start that events are missing below it, until an event
-                    // follows.
+                    // Mark a loss if entries were found missing now, at the opening, or at an earlier reconnect. The
+                    // argument 0 sets no minimum time for the fence.
                     boolean marksLoss = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
                     Position fence = marksLoss ? fenceForLoss(endsWithLoss) : context.mint.fence(0);
                     lossFence = marksLoss ? fence : Position.ZERO;
@@ -117,6 +135,8 @@ public final class Reconnect {
                         context.read(appender, lastEntry, fence, found::add).map(fence))
                 .map(fence -> {
                     long stored = found.stream().mapToLong(Event::ordinal).reduce(memory.lastOrdinal(), Math::max);
+                    // Appends that Redis doesn't have are sent again, with the same ordinals and ids above the fence.
+                    // So an entry below the fence with such an ordinal is outdated, should it ever appear.
                     given = givenAtOpening.and(stored + 1, fence);
                     lackingSince = isArchived ? -1 : lackingSince;
                     isArchived = false;
@@ -153,6 +173,8 @@ public final class Reconnect {
         Position known = lastEntry.equals(startEntry) ? startPosition : lastEntry;
         boolean newestIsGone =
                 lastEntry.isAfter(memory.watermark()) && there.last().isBefore(lastEntry);
+        // Three signs: the key is gone, its last id has gone back, or its newest entry is gone although it isn't
+        // folded, and so can't have been trimmed.
         return !there.exists() || there.lastGenerated().isBefore(known) || newestIsGone;
     }
 

@@ -30,6 +30,8 @@ record ReturnedEntryRules(List<Excluded> excluded) {
      * last ordinal arrived no earlier than the watermark.
      */
     static ReturnedEntryRules of(Archived archived, int stripes) {
+        // Example: the archive ends with ordinal 50 at W. Then an entry at or below W with ordinal 51 or higher is a
+        // returned one. With one stripe, so is an entry below W with ordinal 50.
         ReturnedEntryRules unarchived = NONE.and(archived.lastOrdinal() + 1, archived.watermark());
         return stripes == 1 && archived.endOrdinal() > 0 && archived.watermark().isAfter(Position.ZERO)
                 ? unarchived.and(archived.endOrdinal(), archived.watermark().previous())
@@ -57,8 +59,11 @@ record ReturnedEntryRules(List<Excluded> excluded) {
     }
 
     /**
-     * Adds a rule for entries within a recorded loss that lie above the watermark and repeat archived ordinals. They
-     * had followed an earlier loss, whose events have since returned and been archived.
+     * Adds a rule for the case of two losses in a row. Say that events 8 and 9 are lost, and new events get the
+     * ordinals 9 and 10. These are lost too, the first two return with a backup, and are archived. If a later backup
+     * brings back the second pair, it lies above the watermark but repeats an archived ordinal.
+     *
+     * <p>The rule excludes all entries from the first such repeat to the end of the recorded loss.
      *
      * @param unfolded the first entries above the watermark
      */
@@ -75,6 +80,7 @@ record ReturnedEntryRules(List<Excluded> excluded) {
 
     /** Moves the returned entries of a key to quarantine, and returns its state after that. On the keeper's event loop. */
     Future<LiveLogState> removeReturned(StripeContext context, StripeAppender appender, LiveLogState key) {
+        // The highest ordinal matches every rule. So this skips the read if no rule covers the newest entry's id.
         if (key.last().equals(Position.ZERO) || !isReturned(Long.MAX_VALUE, key.last())) {
             return Future.succeededFuture(key);
         }
@@ -97,6 +103,7 @@ record ReturnedEntryRules(List<Excluded> excluded) {
      */
     private Future<Position> oldestReturned(
             StripeContext context, StripeAppender appender, Position below, Position found) {
+        // Usually the newest entry belongs to the stripe, so the first page has only that entry.
         int count = below.equals(Position.MAX) ? 1 : StripeContext.PAGE;
         return appender.rangeReverse(context.stripe, below, Position.ZERO, count)
                 .compose(page -> {

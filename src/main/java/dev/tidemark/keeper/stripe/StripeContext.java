@@ -30,6 +30,7 @@ public final class StripeContext {
     /** Heap bytes of the stripe's acknowledged events. */
     public long heldBytes;
 
+    /** The earliest time for new ids; see {@link #reached}. */
     private long reachedMs;
 
     StripeContext(KeeperStream stream, int index, KeeperLoop loop) {

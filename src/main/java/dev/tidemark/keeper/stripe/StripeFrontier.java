@@ -39,7 +39,9 @@ public final class StripeFrontier {
      */
     private Position newest;
 
+    /** Monotonic time at which {@link #newest} last changed. */
     private long newestNs;
+
     /** The wall clock minus the window: events that claim a later time are inside the window. */
     private long openFromMs = Long.MIN_VALUE;
 
@@ -103,6 +105,8 @@ public final class StripeFrontier {
      */
     void advance(boolean windowed) {
         boolean several = stream.stripes() > 1;
+        // The plain case: each event is final on arrival. stream.reached() is ZERO, except in a member of a spread
+        // stream.
         if (!several && !windowed) {
             frontier = Position.max(frontier, tail);
             reach(stream.reached());
@@ -110,31 +114,39 @@ public final class StripeFrontier {
         }
         long windowMs = stream.settings().acceptanceWindowMs();
         Position streamNewest = several ? stream.newest() : Position.max(tail, stream.reached());
+        // This stripe's new ids must not lie before the stream's newest event, and need a reservation there.
         context.reached(streamNewest.ms());
         context.loop.reservation.raiseIfNear(streamNewest.ms());
         reached(streamNewest);
         openFromMs = clock.wallMs() - windowMs;
+        // The usual target is the clock minus the window, but not beyond the newest event. The second branch is for a
+        // single stripe whose window was removed: all its events are final.
         Position target = several || windowMs > 0 ? Position.min(EventId.lastBefore(openFromMs), newest) : tail;
         if (clock.monotonicNs() - newestNs > windowMs * 1_000_000) {
-            // Ids may be ahead of the wall clock. Events that are older than the window by monotonic time are final,
-            // too.
+            // Nothing has arrived for a whole window, so all events are final. The wall clock alone wouldn't show that
+            // while ids are ahead of it, as after a kill.
             target = Position.max(target, newest);
         }
-        // Later events get no ids below this, even if ids are ahead of the clock.
+        // Ids that are ahead of the clock also move the frontier while events keep arriving: no later event gets an id
+        // more than one window below the newest entry.
         target = Position.max(target, EventId.lastBefore(newest.ms() - windowMs));
-        // The frontier stays below the id reservation's limit, because it starts there after a kill.
+        // After a kill, the next process begins its frontier at the id reservation's limit. A frontier beyond that
+        // limit would then go back, so stay below it.
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.limitMs() - 1)));
+        // If memory or Redis is short, or Redis has lost events, the window was ended early up to this position.
         raise(stream.folding.finalEarly());
     }
 
     /**
-     * Puts the next id of a stripe with a window after the newest event of the other stripes. While ids are ahead of the clock, they would all
-     * share one millisecond, and sort by stripe.
+     * Puts this stripe's next id after the newest event of the other stripes, while ids are ahead of the clock.
+     * Otherwise all stripes would use the same millisecond until the clock arrives, and their events would sort by
+     * stripe number, and not by arrival. Used for streams with a window.
      */
     public void passOtherStripes() {
         Position last = stream.newest();
         long wallMs = clock.wallMs();
         if (last.ms() > wallMs && last.isAfter(context.mint.last())) {
+            // Step into the next millisecond at most once in STEP_AHEAD_MS, so that the clock still catches up.
             boolean steps = Math.abs(wallMs - stream.idsSteppedMs) >= STEP_AHEAD_MS;
             if (steps) {
                 stream.idsSteppedMs = wallMs;
@@ -148,6 +160,8 @@ public final class StripeFrontier {
         if (!target.isAfter(frontier)) {
             return;
         }
+        // To make the target final, all new ids must lie in a later millisecond. If that is ahead of the present time
+        // for ids, it is a step ahead, and those are limited. A later tick tries again.
         long aboveMs = target.ms() + 1;
         if (aboveMs > context.nowMs()) {
             if (context.sinceMs(steppedNs) < STEP_AHEAD_MS) {

@@ -115,6 +115,8 @@ public final class StripeKeeper extends StripeOwner {
     @Override
     public void append(PendingAppend append) {
         guard(List.of(append), () -> {
+            // No ids are assigned while the clock isn't trusted. storedBefore() is the response's `stored` field: "no",
+            // or "unknown" if an earlier try of the same request may be stored.
             String clockTrouble = loop.clock.trouble();
             if (state == State.CLOSED) {
                 append.fail(stream.gone());
@@ -132,6 +134,7 @@ public final class StripeKeeper extends StripeOwner {
                 enqueue(append);
             }
         });
+        // The append may have given the stripe a deadline, so ask for ticks.
         keeper.watch(this);
     }
 
@@ -148,6 +151,7 @@ public final class StripeKeeper extends StripeOwner {
             enqueue(append);
         } else if (queue.prepare(append, numbering)) {
             NewEntries entries = numbering.entries(append, appender);
+            // entries() may have compressed the events, so they need less room in Redis than was reserved.
             queue.packed(append);
             appender.append(context.stripe, entries)
                     .onComplete(response -> guard(List.of(append), () -> {
@@ -196,6 +200,8 @@ public final class StripeKeeper extends StripeOwner {
     private void acknowledged(PendingAppend append) {
         loop.responded();
         if (queue.followsUnknownOutcome(append)) {
+            // Redis has stored this append, but an earlier one has no clear outcome. Memory takes events in order, so
+            // this append waits too. The read after the next fence settles both.
             append.decidedByFence = true;
             afterResponse();
         } else if (queue.removeInFlight(append)) {
@@ -213,7 +219,8 @@ public final class StripeKeeper extends StripeOwner {
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
-        // A loss at the opening may have left the stored acknowledgement uncertain until now.
+        // After an opening that found a loss, the stored acknowledgement may not have been the stripe's last. This one
+        // certainly is.
         context.acknowledged.certain(true);
         queue.stored(append);
         if (append.finishes) {
@@ -252,6 +259,7 @@ public final class StripeKeeper extends StripeOwner {
             disconnect();
             afterResponse();
         } else if (queue.removeInFlight(append)) {
+            // Redis has refused the append. Its ordinals are assigned again, or marked as void.
             numbering.refused(append, queue.inFlight().isEmpty());
             Problem refusal = Refusals.refused(failure);
             if (failure.kind() == LiveLogException.Kind.OUT_OF_MEMORY && queue.retryAfterOom(append, refusal)) {
@@ -326,6 +334,8 @@ public final class StripeKeeper extends StripeOwner {
             become(State.OPENING);
             Future<StripeOpening> found = StripeOpening.open(context, lastFailure);
             lastTransition = found.mapEmpty();
+            // Write a newly found loss to the stream's record before readers see it, so that its ends survive a
+            // restart.
             found.compose(this::storeLoss)
                     .onComplete(opened -> guard(NONE, () -> {
                         if (state == State.OPENING && opened.succeeded()) {
@@ -352,6 +362,7 @@ public final class StripeKeeper extends StripeOwner {
         loop.opened();
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
+        // Publish the finish. After a loss, also publish a null: a finish that was known earlier may be lost.
         if (found.finish != null || !found.losses.all().isEmpty()) {
             stream.life.finished(found.finish);
         }
@@ -362,6 +373,7 @@ public final class StripeKeeper extends StripeOwner {
         become(State.OPEN);
         memory.openWindow();
         memory.publish();
+        // The connection may have broken during the opening, when disconnect() had no effect yet.
         if (found.isCutOff()) {
             disconnect();
         }
@@ -408,7 +420,8 @@ public final class StripeKeeper extends StripeOwner {
 
     private void disconnect() {
         if (state == State.OPEN || state == State.RESUMING) {
-            // Make the time odd, because 0 means never.
+            // Remember the time if appends are under way, because they may still reach Redis later. Setting the lowest
+            // bit keeps the time from being 0, which means never.
             disconnectedNs = queue.isEmpty() ? disconnectedNs : loop.clock.monotonicNs() | 1;
             reconnect.begin();
             become(State.PARTED);
@@ -431,6 +444,8 @@ public final class StripeKeeper extends StripeOwner {
                 return;
             }
             if (reconnect.foundLess()) {
+                // Redis has lost acknowledged events, so memory may have their only copy. Fold them now, even those
+                // that are still in the acceptance window.
                 memory.foldSoon();
                 memory.endWindow();
             }
@@ -490,6 +505,7 @@ public final class StripeKeeper extends StripeOwner {
     public void tick() {
         guard(NONE, () -> {
             PendingAppend first = queue.firstWaiting();
+            // Open a cold stripe if its last keeper has failed, or if appends wait for another try.
             if (state == State.COLD && (lastFailure.happened() || (first != null && queue.maySend(first)))) {
                 open();
             }
@@ -540,8 +556,16 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
+    /**
+     * True if the stripe may be closed without losing anything.
+     *
+     * @param folded the watermark after a fold; null for a stream that wasn't opened since it was last idle
+     * @param lostThrough end of the loss at the stream's end, as the archive has recorded it
+     */
     @Override
     public boolean mayBecomeIdle(@Nullable Position folded, Position lostThrough) {
+        // Not while the stripe is in use, or its loss isn't in the record. Nor soon after a broken connection: an idle
+        // stream's key may be removed, and with it the fence that refuses a late append.
         if (!queue.isEmpty()
                 || stream.hasFollowers()
                 || lossRecorder.isDue()
@@ -551,13 +575,15 @@ public final class StripeKeeper extends StripeOwner {
         if (folded == null) {
             return state == State.COLD && stream.idleState().isUnopened();
         }
+        // The archive must have the newest event, and any loss after it.
         boolean isArchived = state == State.OPEN
                 && memory.window() == null
                 && !memory.lastEvent().isAfter(folded)
                 && !stream.losses.atEnd().isAfter(lostThrough);
         if (isArchived && reconnect.outdateEvidence()) {
-            // Fence again to remove the marker of a loss. An idle stream's key may stay, and its next opening would
-            // report a gap.
+            // The key's last fence still marks events that Redis once lost, although the archive has them now. An idle
+            // stream's key may stay in Redis, and the next opening would report a gap. So fence again without that
+            // marker. The stream can become idle at a later check.
             disconnect();
             tryResume();
             return false;

@@ -33,6 +33,10 @@ import org.slf4j.LoggerFactory;
  * in the <i>timeline</i>, a list of chunks in id order. This class takes new events and publishes them, moves final
  * ones into the timeline, seals chunks, and releases folded ones. The timeline exists from the opening until the stripe
  * is closed. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ *
+ * <p>The <i>floor</i> is the position above which memory has all events. The <i>tail</i> is the newest event's id, or
+ * the end of a loss after it. With an acceptance window, a new event first waits among the window's <i>arrivals</i>, in
+ * the order of arrival, and enters the timeline when the frontier passes it.
  */
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
@@ -96,6 +100,9 @@ public final class StripeMemory {
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
+        // With a window, or with other stripes or members, the frontier isn't simply the newest event: the previous
+        // process may have moved it further. In any case it begins after known losses, so that no new event falls into
+        // a gap.
         boolean movesWithTime = opened.windowed || stream.isMerged();
         frontier = new StripeFrontier(
                 context,
@@ -112,7 +119,8 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
         MemberProgress memberProgress = stream.memberProgress;
         if (memberProgress != null) {
-            // This frontier may have been reported to readers of the whole stream as final.
+            // Readers of the spread stream may have learned that order is final up to this frontier. So new ids must
+            // lie in a later millisecond.
             context.reached(frontier().position().ms() + 1);
             memberProgress.opened(context.nowMs());
         }
@@ -247,8 +255,10 @@ public final class StripeMemory {
         List<Event> events = acknowledged.events();
         int at = 0;
         for (Block pack : acknowledged.packs()) {
+            // The fold can write a block unchanged only if no window and no other stripe reorders its events.
             if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= Block.KEPT_BYTES_MIN) {
-                // Store the events through the pack's first one, and then attach the block to the timeline.
+                // keep() attaches the block at the timeline's newest event. So first store the events up to and
+                // including the pack's first one. `second` is the index of the pack's second event.
                 int second = (int) (pack.firstOrdinal() - events.get(0).ordinal()) + 1;
                 events.subList(at, second).forEach(this::store);
                 at = second;
@@ -316,7 +326,7 @@ public final class StripeMemory {
     private void advanceTo(Event event) {
         frontier().acknowledged(event);
         lastEvent = Position.max(lastEvent, event.id());
-        // Unfolded events that a start finds may have lower ordinals than folded ones.
+        // With a window, an opening may find unfolded events with lower ordinals than folded ones.
         lastOrdinal = Math.max(lastOrdinal, event.ordinal());
     }
 
@@ -335,7 +345,10 @@ public final class StripeMemory {
         }
         countMemory();
         ChunkLog chunks = timeline();
+        // Forget archived losses of an adopted stream that lie below memory. Readers get them from the archive.
         losses = losses.keptAbove(chunks.floor());
+        // The snapshot's last ordinal includes the one that was skipped for a loss at the end. The `true` says that the
+        // stripe is open.
         stream.publish(
                 index,
                 new StripeSnapshot(
@@ -361,6 +374,8 @@ public final class StripeMemory {
             stream.folding.finalEarly(arrivals.excess(provisionalBytesMax()));
         }
         advance();
+        // Move the newly final events into the timeline. Their copies among the arrivals serve followers, and are
+        // released once the whole stream's frontier has passed them.
         arrivals.settle(frontier().position()).forEach(this::addFinal);
         arrivals.release(stream.frontier());
     }
@@ -374,6 +389,7 @@ public final class StripeMemory {
         return Math.min(context.loop.limits.acceptanceBytesMax(), context.loop.memory.provisionalBytesMax());
     }
 
+    /** Reports the stripe's heap bytes to the memory budget, and its oldest sealed chunk to the eviction queue. */
     private void countMemory() {
         long bytes = timeline == null ? 0 : timeline.bytes();
         bytes += window == null ? 0 : window.arrivals().bytes();
@@ -388,6 +404,7 @@ public final class StripeMemory {
 
     /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
     void foldSoon() {
+        // Warn only once for each loss. redisLacksThrough() is still above the watermark if this one is known.
         if (lastEvent.isAfter(watermark) && !stream.redisLacksThrough().isAfter(watermark)) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
@@ -433,6 +450,8 @@ public final class StripeMemory {
         advance();
         Position now = frontier().position();
         boolean settles = window != null && window.arrivals().hasAtOrBelow(now);
+        // A new snapshot is needed if a provisional event becomes final. With other stripes or members, any advance
+        // counts, because their events wait for this frontier.
         return settles || (stream.isMerged() && now.isAfter(published));
     }
 
@@ -443,7 +462,10 @@ public final class StripeMemory {
                 || (window != null && window.arrivals().hasProvisional());
     }
 
-    /** See {@link StripeOwner#tickMs}. A chunk is sealed at most a tenth of its time too late, or one tick. */
+    /**
+     * Longest pause until the stripe's next tick. A chunk is sealed late by at most a tenth of {@code chunk_duration},
+     * or by one tick.
+     */
     long tickMs() {
         if (timeline == null) {
             return Keeper.TICK_MS_MAX;
@@ -490,7 +512,10 @@ public final class StripeMemory {
         }
     }
 
-    /** See {@link FoldCallbacks#lost}. A fold that failed reports the same loss again. */
+    /**
+     * Lists a loss that the fold has found ({@link FoldCallbacks#lost}), so that readers get its gap. A fold that
+     * failed reports the same loss again, which is ignored.
+     */
     public void lost(Loss loss) {
         if (isOpen() && !losses.all().contains(loss)) {
             losses = losses.and(List.of(loss));
@@ -498,7 +523,12 @@ public final class StripeMemory {
         }
     }
 
-    /** See {@link FoldCallbacks#nothingIsLeft}. */
+    /**
+     * Records that archive files were lost, and that no event of {@code range} was found again. Memory's floor may then
+     * move down across the range, because memory lacks nothing that exists there.
+     *
+     * @param ordinal the stripe's highest ordinal in the archive
+     */
     public void nothingIsLeft(Gap range, long ordinal) {
         if (isOpen()) {
             timeline().lowerFloorAcross(range, ordinal);
@@ -510,6 +540,8 @@ public final class StripeMemory {
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
+        // The oldest chunk goes if it is folded, and the newer chunks have enough events. A tiny chunk of a stream that
+        // nobody reads goes even earlier, unless it is the last one.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
             return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.spares(chunk)));
@@ -523,6 +555,7 @@ public final class StripeMemory {
      * @param resting true if nothing is under way and there are no followers
      */
     void retireIfUnused(boolean resting) {
+        // Let the depths that earlier reads asked for expire.
         depth.age();
         if (context.published.isUsed || !resting) {
             context.published.isUsed = false;
@@ -535,6 +568,7 @@ public final class StripeMemory {
             }
             releaseArrivals();
         } else if (timeline != null && TailDepth.followsReaders(context) && releaseFolded(depth.events())) {
+            // The stripe is in use, but its readers may need fewer events than before.
             publish();
         }
     }
@@ -550,7 +584,8 @@ public final class StripeMemory {
             return;
         }
         long bytes = Slice.jsonBytes(older);
-        // Fill up to the wanted depth. Beyond it, cache only a small read of a fully folded stripe.
+        // If memory has fewer events than readers have asked for, take even a large read. Otherwise take only a small
+        // one, and only if the stripe is fully folded.
         boolean isWanted = chunks.count() < depth.events()
                 ? bytes <= REMEMBERED_BYTES_MAX
                 : !hasUnfolded() && Slice.jsonBytes(found) <= StripeOpening.NEWEST_BYTES;
@@ -563,6 +598,7 @@ public final class StripeMemory {
 
     /** True if the events are archived, and their ordinals run up to {@code ordinal} without a hole. */
     private boolean isContiguous(List<Slice> older, long ordinal) {
+        // Example: with ordinal 10 and three events, these must have the ordinals 8, 9 and 10.
         long next = ordinal - Slice.count(older);
         for (Slice slice : older) {
             for (int i = slice.from(); i < slice.to(); i++) {

@@ -41,6 +41,10 @@ import org.slf4j.LoggerFactory;
  * the previous process may have assigned, and loads the newest entries into memory. Older unfolded entries stay in
  * Redis, where the fold reads them. It also gathers the {@link StripeEvidence}, from which {@link LossRules} decides.
  * The fields that aren't private hold the result. On the keeper's event loop.
+ *
+ * <p>The <i>key</i> is the stripe's live log in Redis. The <i>stored acknowledgement</i> is the last acknowledged entry
+ * as the data directory has it. The <i>free ordinal</i> is one that the stripe skips, to stand for an unknown number of
+ * events that are lost at its end.
  */
 public final class StripeOpening {
     private static final Logger LOG = LoggerFactory.getLogger(StripeOpening.class);
@@ -94,7 +98,10 @@ public final class StripeOpening {
     public long lastOrdinal;
     /** Position above which new ids begin. */
     public Position lastPossible = Position.ZERO;
-    /** See {@link dev.tidemark.livelog.NewEntries#packedBefore}. */
+    /**
+     * The number of the key's events that share a Redis entry with a later event, because they lie in a pack. The next
+     * append continues this count.
+     */
     public long packed;
     /** Position of the key before the opening. */
     Position keyPosition = Position.ZERO;
@@ -138,7 +145,8 @@ public final class StripeOpening {
         if (appender == null) {
             return Future.failedFuture(Problem.unavailable(Problem.Stored.NO, "the live log can't be reached"));
         }
-        // A young stream that was created within the last second has an empty key, so no request is needed.
+        // A young stream that this process has created within the last second has an empty key, so no request is
+        // needed. That doesn't hold if an earlier keeper of the stripe has failed, because it may have appended.
         boolean isJustCreated =
                 context.stream.isNewAndYoung() && Math.abs(context.clock.wallMs() - context.stream.createdMs()) < 1_000;
         if (isJustCreated && !before.happened()) {
@@ -151,6 +159,8 @@ public final class StripeOpening {
                 .recover(context.stream, context.stripe.index())
                 .compose(archived -> {
                     StripeOpening opening = new StripeOpening(context, appender, archived, before);
+                    // A stream that was idle has no keys in Redis. They are restored first, or the fence would take
+                    // their absence for a loss.
                     return opening.findArchivedFinish()
                             .compose(checked ->
                                     context.stream.idleState().restoreKeys(context.stream, archived.watermark()))
@@ -178,15 +188,20 @@ public final class StripeOpening {
     /** Stores the newest entry that was found as the last acknowledged one. */
     void noteNewest() {
         Position entry = last == null ? Position.ZERO : last.entry();
-        // A crash of the machine may have lost the stripe's stored acknowledgement entirely.
+        // A crash of the machine may have lost the stored acknowledgement entirely. Its ordinal is negative then.
         boolean wasCertain = acknowledged.ordinal() >= 0 && acknowledged.isCertain();
         if (acknowledged.ordinal() < 0 || entry.isAfter(acknowledged.entry())) {
             acknowledged.acknowledged(entry, last == null ? 0 : last.ordinal());
         }
+        // After a loss at the end, later entries than the stored one may have been acknowledged. So an uncertain value
+        // stays uncertain until the next append.
         acknowledged.certain(!lacksEnd || wasCertain);
     }
 
-    /** See {@link dev.tidemark.stream.LiveStream#liveLogAtOpening}. */
+    /**
+     * The start and size of the live log as this opening has found them, which saves later requests to Redis. Null
+     * unless the stream has one stripe, no window and no loss, and the key ended with the newest loaded entry.
+     */
     FoldStatus.@Nullable LiveLog liveLog() {
         LiveLogState key = evidence == null ? null : evidence.key().state();
         boolean isPlain =
@@ -209,10 +224,12 @@ public final class StripeOpening {
      * loss until an event follows.
      */
     private Future<StripeEvidence> fence() {
-        // If later acknowledgements may be missing, the stored entry may be folded and trimmed by now. Then the key
-        // needn't hold it.
+        // Choose the entry by which the key is recognized as this stripe's. The stored acknowledgement serves if it is
+        // the stripe's last one, or isn't folded. Otherwise it may be trimmed by now, and proves nothing.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
         ExpectedEntry expected = mustBeThere ? acknowledged.expected() : ExpectedEntry.NONE;
+        // An uncertain acknowledgement can't show that Redis has lost the newest entries. Then ask whether Redis as a
+        // whole has gone back to an older state.
         Future<Boolean> wentBack = acknowledged.isCertain()
                 ? Future.succeededFuture(false)
                 : reservation.acknowledged().isRedisOlder();
@@ -249,18 +266,22 @@ public final class StripeOpening {
     }
 
     /**
-     * Fences a stripe that ends with a loss. The key's last id is set to the loss's end if that shuts out all earlier
-     * writers, and otherwise higher. An opening that lacks the stored loss takes that id as the loss's end.
+     * Fences a stripe that ends with a loss. This fence must not look like an ordinary one, so that Redis keeps
+     * evidence of the loss. An opening that doesn't find the loss in the stream's record takes the key's last id as the
+     * loss's end. So the fence is that very end if possible, and otherwise a higher id.
      */
     private Future<Void> fenceAtLoss(LiveLogState there, Position lost) {
         mint.startAfter(lost);
+        // Avoid the sequence that is reserved for ordinary fences.
         Position end = Mint.isFence(lost) ? lost.previous() : lost;
-        // The loss's end will do as the fence if no earlier writer can have a higher id, and Redis and the archive have
-        // none.
+        // The loss's end will do as the fence if it lies above all ids that may still arrive, from a failed keeper or
+        // from the previous process. It must also lie above everything that Redis and the archive have.
         boolean isEnough = !before.happened()
                 && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
                 && !end.isBefore(there.lastGenerated())
                 && end.isAfter(Position.max(archived.watermark(), there.last()));
+        // The other fence carries a fingerprint of the loss's end. So compute that end as LossRules will: a loss at the
+        // archive's end may widen it.
         Gap untold = archived.untold();
         Position through = untold == null ? lost : Position.max(lost, untold.to());
         return appender.fence(context.stripe, isEnough ? end : mint.fenceAfterLoss(reservation.mintFromMs(), through));
@@ -300,7 +321,10 @@ public final class StripeOpening {
                 || end.isAfter(loss.through())) {
             return Future.succeededFuture(given);
         }
-        // Once a stream's window is removed, the archive doesn't report which ordinals it lacks.
+        // With a window, it is normal that an unfolded event has a lower ordinal than archived ones. The archive then
+        // reports which lower ordinals it lacks, so repeats can be recognized. Once the window is removed, the archive
+        // doesn't report that any more. So skip the rule if the entries are still sorted by a former window: it could
+        // take them for repeats.
         boolean hasWindow = context.stream.settings().acceptanceWindowMs() > 0;
         return appender.range(context.stripe, archived.watermark(), Position.MAX, StripeContext.PAGE)
                 .map(page -> hasWindow || areInOrder(page.events())
@@ -317,12 +341,16 @@ public final class StripeOpening {
      * assigned.
      */
     ReturnedEntryRules given() {
-        // An append of the previous process may have arrived between the evidence and the fence.
+        // `found` is the newest entry that exists. The loaded one may be newer than the evidence, because an append of
+        // the previous process may have arrived just before the fence.
         Position found = Position.max(
                 evidence == null ? Position.ZERO : evidence.newest(), last == null ? Position.ZERO : last.entry());
+        // New ordinals belong to entries above lastPossible, and no entry lies between `found` and that position.
         ReturnedEntryRules given = ReturnedEntryRules.of(archived, context.stream.stripes())
                 .and(lastOrdinal + 1, lastPossible)
                 .andNoneBetween(found, lastPossible);
+        // If events already follow an older loss, its free ordinal and all higher ones belong to these events. An entry
+        // with such an ordinal before the first of them has returned from that loss.
         long free = losses.freeOrdinal();
         return free > 0 && free < lastOrdinal && !aroundRecorded.isEmpty()
                 ? given.and(
@@ -340,6 +368,8 @@ public final class StripeOpening {
         KeeperStream stream = context.stream;
         int index = context.stripe.index();
         Membership member = stream.membership();
+        // The start may suspect that all streams of the shard, or this member, have lost events before some time. If
+        // Redis has gone back, that applies to everything before this start.
         long suspectedMs =
                 Math.max(reservation.lostBelowMs(stream.record()), member == null ? 0 : member.lostBelowMs());
         return new StripeEvidence(
@@ -397,6 +427,8 @@ public final class StripeOpening {
                         byte[] payload = event.payload();
                         newestBytes += ChunkBuilder.slabBytesMax(event.type(), payload, 0, payload.length);
                     }
+                    // Stop at a limit. If memory adapts to the readers, also stop once the load has reached folded
+                    // events.
                     boolean enough = newest.size() >= NEWEST_EVENTS
                             || newestBytes >= NEWEST_BYTES
                             || (TailDepth.followsReaders(context)
@@ -415,8 +447,8 @@ public final class StripeOpening {
         boolean all = dropWhatTheArchiveContinues() || loadedAll;
         last = newest.peekLast();
         Event first = newest.peekFirst();
-        // If memory continues the archive, the floor is the watermark. Otherwise it lies just below the first loaded
-        // event.
+        // Find the floor. If the whole live log was loaded and begins above the watermark, memory continues the
+        // archive, and the floor is the watermark. Otherwise it lies just below the first loaded event.
         boolean joinsArchive = first == null || (all && first.id().isAfter(archived.watermark()));
         floor = joinsArchive ? archived.watermark() : first.id().previous();
         floorOrdinal = joinsArchive ? archived.endOrdinal() : first.ordinal() - 1;
@@ -436,6 +468,9 @@ public final class StripeOpening {
         long next = archived.lastOrdinal();
         StoredLoss loss = evidence == null ? null : evidence.recorded();
         int joined = newest.size();
+        // Go from the newest event backwards. Events above the watermark stay. Folded ones stay only while they count
+        // down from the archive's last ordinal, such as 50, 49, 48, and don't lie inside the recorded loss. `joined`
+        // ends as the number of oldest events to drop.
         Iterator<Event> falling = newest.descendingIterator();
         while (falling.hasNext()) {
             Event event = falling.next();
@@ -472,6 +507,7 @@ public final class StripeOpening {
         newest.forEach(event -> lastOrdinal = Math.max(lastOrdinal, event.ordinal()));
         // A lost event that has returned at or below the watermark can't be archived, so it still counts as missing.
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()) && !archived.accountsFor(event.ordinal()));
+        // The rules need the ordinals of the folded events that were loaded. Memory doesn't, so they go afterwards.
         decide(archived.openAfter());
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
     }

@@ -74,7 +74,7 @@ public abstract class StripeOwner {
         return queue.isQuiet();
     }
 
-    /** See {@link StripeMemory#retireIfUnused}. */
+    /** Releases the events in memory if the stripe hasn't been used for a while, and all of them are folded. */
     public abstract void retireIfUnused();
 
     /** True if nothing is lost when this owner is closed now; see {@link dev.tidemark.keeper.Keepers#makeIdle}. */
@@ -82,7 +82,7 @@ public abstract class StripeOwner {
         return false;
     }
 
-    /** See {@link StripeMemory#cacheOlder}. */
+    /** Caches archived events that a read has fetched, if they adjoin the oldest events in memory. */
     public abstract void remember(List<Slice> newest);
 
     /**

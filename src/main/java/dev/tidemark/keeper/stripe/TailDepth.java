@@ -78,6 +78,8 @@ final class TailDepth {
     void age() {
         if (context.sinceMs(sinceNs) >= context.loop.limits.idleMs()) {
             sinceNs = context.clock.monotonicNs();
+            // MAX_VALUE is a request to keep all that tail_capacity allows. It doesn't expire while there are
+            // followers.
             boolean isPinned = earlier == Integer.MAX_VALUE && context.stream.hasFollowers();
             int newest = context.published.takeReadDepth();
             earlier = isPinned ? earlier : newest;

@@ -10,6 +10,11 @@ import java.util.stream.Stream;
  * Remembers the ordinals of refused appends, so that they aren't mistaken for a loss. Ordinals at the end are simply
  * assigned again. Others are marked as void in the next append, because a separate write could disagree with the
  * appends. Owned by the stripe's keeper.
+ *
+ * <p>Example: appends with the ordinals 5 to 6 and 7 to 8 are in flight, and Redis refuses the first. The range 5 to 6
+ * is <i>unwritten</i> until the next append carries it in its first event. From then on it is <i>written</i>, and it is
+ * forgotten once the archive has recorded it. If Redis refuses both appends, the next event gets ordinal 5, and nothing
+ * is void.
  */
 public final class VoidedOrdinals {
     private final List<OrdinalRange> unwritten = new ArrayList<>();

@@ -89,6 +89,7 @@ record EndOnlyArchive(
         return held == null && mayHaveAny(before, from);
     }
 
+    /** True if the archive may have an event or a gap in the range from {@code from} to before {@code before}. */
     private boolean mayHaveAny(Position before, Position from) {
         return !watermark().equals(Position.ZERO)
                 && !from.isAfter(watermark())
@@ -111,6 +112,7 @@ record EndOnlyArchive(
         if (needsTier) {
             throw InterimLimits.needsTier(stream.name());
         }
+        // The page is empty. Its stripe is 0, or -1 for events of several stripes.
         return new ArchivePage(
                 new ChunkBuilder(stream.generation(), end.stripes().size() == 1 ? 0 : -1).view(), List.of(), false);
     }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EndTable implements YoungStreams {
 
+    /** The unparsed ends of the idle streams, by name. */
     private final NavigableMap<String, String> idle = new ConcurrentSkipListMap<>();
 
     /** The ends of the streams that aren't idle, as far as they have one. */
@@ -43,15 +44,20 @@ public final class EndTable implements YoungStreams {
      */
     public EndTable(Map<String, String> texts, Collection<StreamRecord> known) {
         tombstones = known.stream().filter(StreamRecord::deleted).toList();
+        // First the streams that the registry or a tombstone names. `others` keeps the ends that belong to none of
+        // them.
         Map<String, String> others = new HashMap<>(texts);
         for (StreamRecord record : known) {
             String name = record.id().name().value();
             EndText end = texts.containsKey(name) ? EndText.parse(name, texts.get(name)) : null;
+            // Ends are stored by name, so this one may belong to another generation. A registered stream outdates such
+            // an end. A tombstone doesn't, because the end may be that of a newer stream.
             boolean isItsOwn = end != null && end.record().id().equals(record.id());
             if (isItsOwn || !record.deleted()) {
                 others.remove(name);
             }
             if (end != null && isItsOwn && !record.deleted()) {
+                // Both the end and the registry have a record. Take the newer one.
                 add(end, end.record().revision() > record.revision() ? end.record() : record);
             } else if (!record.deleted()) {
                 awake.add(record);
@@ -128,6 +134,7 @@ public final class EndTable implements YoungStreams {
         // The stream has lost events, or its archive once reached further than it does now.
         boolean isDoubted =
                 end.count().lost() > 0 || end.stripes().get(0).archived().once().isAfter(last);
+        // The first event and the two times for retention are left out, because an interim owner removes nothing.
         return new Young(
                 found.record(),
                 Position.ZERO,

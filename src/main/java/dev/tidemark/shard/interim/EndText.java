@@ -85,6 +85,8 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
         to.position(archived.once());
         List<StoredRequest> requests = stripe.requests();
         byte[] encoded = requests == null ? null : ProducerCheckpoint.encode(requests);
+        // The requests are left out if they exceed this stripe's share of the limit. An interim owner then refuses
+        // producers' requests for the stripe.
         maybe(
                 to,
                 encoded == null

@@ -34,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * from which an interim owner can serve the stream. An end is written after each upload, and only then may the uploaded
  * events be trimmed. So Redis has all events above each end, and a stream without an end has all its events there. Any
  * thread.
+ *
+ * <p>The <i>voucher</i> ({@link TrustMarker}) is this owner's guarantee that Redis has all ends. The <i>registry</i> is
+ * the list of awake streams in Redis.
  */
 public final class EndWriter {
 
@@ -118,6 +121,7 @@ public final class EndWriter {
 
     /** The position above which nothing is trimmed. */
     public Position trimmable(StreamId stream) {
+        // Without a confirmed end, nothing may be trimmed.
         Marks known = marks.get(stream);
         return known == null ? Position.ZERO : Position.min(known.written, shard.copied(stream));
     }
@@ -127,7 +131,9 @@ public final class EndWriter {
         Position copied = shard.copied(stream);
         Marks known = marks.get(stream);
         if (known == null) {
-            // A first write may have read an older uploaded position, and be about to add it to the map.
+            // The stream's first write may be inside beginWrite(): it has read an older uploaded position, and hasn't
+            // stored it yet. Taking the lock waits for that, so that clients never see a higher watermark than that
+            // end.
             synchronized (this) {
                 known = marks.get(stream);
             }
@@ -216,12 +222,14 @@ public final class EndWriter {
         long number = numbers.incrementAndGet();
         return shard.endOf(stream)
                 .compose(end -> {
+                    // A stream that has woken but isn't opened has no keys yet, so it counts as idle too.
                     boolean isIdle =
                             becomesIdle || stream.isIdle() || stream.idleState().isUnopened();
                     return table.write(
                             id.name(), new EndText(stream.record(), isIdle, copied, end).format(epoch, number));
                 })
                 .transform(written -> {
+                    // A failed write may still have reached Redis. It allows no trim, but counts as tried.
                     marks.merge(id, new Marks(written.succeeded() ? copied : Position.ZERO, copied), Marks::and);
                     if (stream.isDeleted() || stream.isIdle()) {
                         marks.remove(id);
@@ -246,8 +254,9 @@ public final class EndWriter {
 
     /** Renews the voucher. Rewrites all ends first if the next owner couldn't trust them. One call at a time. */
     public Future<Void> vouch() {
-        // Young streams first: one that becomes direct is awake before it stops being young. One that becomes idle
-        // meanwhile writes its own end.
+        // The second argument checks Redis, and the third writes all ends. Young streams are written first, and then
+        // the awake ones that are left. In this order no stream is missed: one that becomes direct is awake before it
+        // stops being young, and one that becomes idle meanwhile writes its own end.
         return voucher.renew(note, () -> shard.retell().compose(reported -> checkRegistry()), () -> {
             Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
             return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
@@ -259,7 +268,7 @@ public final class EndWriter {
         });
     }
 
-    /** See {@link TrustMarker#withdraw}. */
+    /** Withdraws this owner's voucher permanently, so that the next owner can't be an interim one. */
     public Future<Void> withdraw() {
         return voucher.withdraw();
     }
@@ -269,6 +278,8 @@ public final class EndWriter {
      * their deletion to the next owner.
      */
     private Future<Void> checkRegistry() {
+        // A stream that is being created or deleted may be registered and unknown for a moment. So fail only if the
+        // same stream is found twice, with a pause in between.
         return registeredButUnknown()
                 .compose(first -> first.isEmpty()
                         ? Future.succeededFuture()

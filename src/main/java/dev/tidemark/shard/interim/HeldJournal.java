@@ -23,6 +23,8 @@ record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) 
 
     /** The newest records with {@code from <= id < before}. Fails if only the tier has the first of them. Blocks. */
     ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
+        // A record may be returned only if it adjoins the next newer one, so that no record is skipped unnoticed. For a
+        // page that begins below the watermark, read that newer record first.
         List<Event> above =
                 before.isAfter(watermark) ? List.of() : await(liveLog.range(journal, before.previous(), watermark, 1));
         List<Event> falling = await(liveLog.rangeReverse(
@@ -31,6 +33,7 @@ record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) 
         Deque<Event> rising = new ArrayDeque<>();
         long bytes = 0;
         for (Event record : falling) {
+            // The first record must be the watermark itself, or lie just before the newer one.
             boolean joins =
                     later == null ? record.id().equals(watermark) : InterimLimits.follows(record.ordinal(), later);
             if (!joins || bytes >= bytesMax) {
@@ -45,6 +48,7 @@ record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) 
         }
         ChunkBuilder page = new ChunkBuilder(journal.stream().generation(), 0);
         rising.forEach(page::add);
+        // The last argument says that older records exist, unless this page has the journal's first.
         return new ArchivePage(page.view(), List.of(), !InterimLimits.follows(0, rising.getFirst()));
     }
 

@@ -84,11 +84,14 @@ public final class Interim implements ArchivedState, RecordStore {
         Optional.ofNullable(found).ifPresent(table::woke);
         Archived archived = end(stream, found).stripes().get(stripe).archived();
 
-        // A recorded loss can be trusted: the owner that stored it had the tier, or knew the loss from one that had.
+        // A key may end with a fence that marks a loss. That is no reason to refuse if the stream's record has that
+        // very loss: the owner that stored it had the tier, or knew the loss from one that had. The record is used only
+        // if the tier has everything that the end counts as archived.
         boolean isCopied = found == null || !found.copied().isBefore(archived.watermark());
         StoredLoss known =
                 isCopied && stream instanceof KeeperStream kept ? kept.record().loss(stripe) : null;
-        // Without the key, nothing shows which ordinals the tier has above the end. Only idle streams have no key.
+        // Without the key, nothing shows which ordinals the tier has above the end. Only an idle stream, which
+        // table.has() reports, may lack its key.
         boolean needsKey = !table.has(stream.id());
         Future<Boolean> hidesLoss = reader.state(stream.stripe(stripe))
                 .map(key -> (needsKey && !key.exists())
@@ -110,9 +113,13 @@ public final class Interim implements ArchivedState, RecordStore {
     }
 
     /**
-     * True if Redis has lost events that only the tier can account for. If the end counts them, an opening would treat
-     * them as archived, and its fence would remove the marker of the loss. Otherwise it would assign their ordinals
-     * again, while a segment with them may still arrive.
+     * True if Redis shows that it has lost events, and only the tier can say whether it has them. There are two signs.
+     * The stream's finish lies beyond everything that Redis and the tier are known to hold. Or the key's last id lies
+     * beyond that, and is no ordinary fence, so it stands for an entry that is gone.
+     *
+     * <p>An opening without the tier could go wrong in two ways. If the end counts those events, it would treat them as
+     * archived, and its fence would remove the marker of the loss. If not, it would assign their ordinals again, while
+     * an upload with them may still arrive.
      */
     static boolean hidesLoss(@Nullable EndText end, LiveLogState key) {
         Finish finish = end == null ? null : end.end().finish();

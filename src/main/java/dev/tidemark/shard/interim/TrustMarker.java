@@ -72,6 +72,7 @@ public final class TrustMarker {
 
     /** Replaces the previous owner's voucher with this owner's. Only for an owner that may serve. */
     public Future<Void> inherit(Left left, String note) {
+        // The 0 is this owner's number of renewals.
         return table.replaceVoucher(left.text, prefix(epoch, left.history) + 0 + " " + note);
     }
 
@@ -87,11 +88,13 @@ public final class TrustMarker {
                         ? Future.succeededFuture()
                         : table.voucher().compose(found -> {
                             String prefix = prefix(epoch, history);
-                            // The last renewal may have been stored without a response.
+                            // The voucher is good if it is this owner's latest, in this run of Redis. The last renewal
+                            // may have been stored without a response, so one more renewal is accepted too.
                             boolean isGood = found.startsWith(prefix + renewals + " ")
                                     || found.startsWith(prefix + (renewals + 1) + " ");
-                            // A placeholder for the voucher: if Redis loses the table while it is written, it loses
-                            // this too.
+                            // Otherwise clear the table, and write all ends anew. A placeholder stands in for the
+                            // voucher meanwhile, and the final replacement expects it. If Redis loses the table during
+                            // the writes, it loses the placeholder too, and the replacement fails.
                             String begun = "unfinished " + epoch;
                             Future<String> present = isGood
                                     ? Future.succeededFuture(found)

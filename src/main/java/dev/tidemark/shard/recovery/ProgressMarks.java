@@ -79,8 +79,11 @@ public final class ProgressMarks {
         this.directory = directory;
         this.file = file;
         this.clock = clock;
+        // number() takes a field by its index in the formats of the class comment.
         found = new Progress(number(texts, BEAT, 2), number(texts, BEAT, 1), number(texts, START, 1));
         Progress onDisk = file.progress();
+        // The file has only numbers that Redis had confirmed, and Redis only counts of writes that the file had. So the
+        // side that has a lower number than the other remembers is an older copy.
         boolean isRedisOlder = found.beat() < onDisk.beat() || found.start() < onDisk.start();
         boolean isDirectoryOlder = onDisk.writes() > 0 && onDisk.writes() < found.writes();
         copies = new Evidence.Copies(isRedisOlder, isDirectoryOlder, isDirectoryOlder ? number(texts, BEAT, 3) : 0);

@@ -38,14 +38,16 @@ public record RecoveredState(
         Reservation last = evidence.reserved().last();
         boolean exact = evidence.acknowledged().isExact();
         boolean outdated = isOutdated(evidence);
+        // Nothing shows a previous owner: this is the first start.
         if (last == null && !outdated) {
             return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, 0, exact, "");
         }
         Reservation left = last == null ? Reservation.running(0, null) : last;
         boolean restored = evidence.reserved().isRestored();
 
-        // A Redis that has run since the last reservation has lost nothing, unless an outdated reservation came from
-        // that Redis.
+        // Redis may have lost events in three cases. It is another run than the one in the reservation, and replicas
+        // didn't have everything. Or the reservation came from Redis itself and is outdated, so that Redis has gone
+        // back. Or Redis has lost its list of young streams.
         boolean redisMayHaveLost = left.suspectsLoss(evidence.redis().runId())
                 || (outdated && restored)
                 || evidence.redis().forgotYoung();
@@ -55,16 +57,20 @@ public record RecoveredState(
         String doubt = olderCopy(left, evidence)
                 .orElse(redisMayHaveLost && !reason.isEmpty() ? inWords(reason, evidence.claims()) : "");
         long knownMs = Math.max(left.highMs(), evidence.copies().laterHighMs());
-        // A Redis that has lost events may have lost their reservation too.
+        // Ids usually continue at the stored limit. That limit is too low if it is outdated, or if it came from a Redis
+        // that may have lost a later one. Then begin above every known bound.
         long startMs = outdated || (restored && !doubt.isEmpty())
                 ? Math.max(
                         IdReservation.above(
                                 Math.max(knownMs, evidence.archived().ms()), evidence.nowMs()),
                         IdReservation.plausible(evidence.claims().idsBelowMs(), evidence.nowMs()))
                 : left.highMs();
+        // A suspected loss covers all ids before the new start. An older suspicion is passed on.
         long lostBelowMs = doubt.isEmpty() ? left.lostBelowMs() : Math.max(left.lostBelowMs(), startMs);
         // Choose a new mark for a new suspicion, and for an old one that an older version has stored without a mark.
         boolean keepsMark = doubt.isEmpty() && (left.lossMark() != 0 || lostBelowMs == 0);
+        // The stop's last argument says that everything was folded. That doesn't hold for a reservation that came
+        // through Redis, because a hand-over skips the last fold.
         return new RecoveredState(
                 startMs,
                 left.clean() && !outdated && doubt.isEmpty(),
@@ -89,6 +95,7 @@ public record RecoveredState(
 
     /** True if an owner has run that the reservation and the acknowledgements know nothing of. */
     private static boolean isOutdated(Evidence evidence) {
+        // Streams exist, and either there is no reservation at all, or Redis has forgotten an owner.
         boolean ownerIsForgotten = evidence.reserved().last() == null || isLost(evidence.claims());
         return (ownerIsForgotten && evidence.hadStreams())
                 || archiveIsNewer(evidence)
@@ -111,6 +118,8 @@ public record RecoveredState(
         long reservedMs =
                 Math.max(last == null ? 0 : last.highMs(), evidence.reserved().highestMs());
         Evidence.Acknowledged acknowledged = evidence.acknowledged();
+        // Each id lies below a reserved limit, and each archived event was acknowledged. An archive that breaks either
+        // rule is newer than those files.
         return !archived.equals(Position.ZERO)
                 && (archived.ms() >= reservedMs || (acknowledged.isExact() && archived.isAfter(acknowledged.newest())));
     }
@@ -121,7 +130,9 @@ public record RecoveredState(
      */
     private static String doubt(Reservation left, Evidence evidence) {
         boolean ownDirectory = !evidence.reserved().isRestored();
-        // After the next restart of the machine, a stream that Redis has lost would look like an idle one.
+        // Exact acknowledgements are usually enough, with one exception. Some stripes are still uncertain from an
+        // earlier restart of the machine, and Redis has lost its list of awake streams. After one more restart, these
+        // streams would look like idle ones, and the doubt would be forgotten. So report the loss now.
         boolean doubtsWouldEnd =
                 evidence.redis().forgotYoung() && evidence.acknowledged().hasDoubts();
         if ((left.clean() && ownDirectory) || (evidence.acknowledged().isExact() && !doubtsWouldEnd)) {
@@ -183,6 +194,7 @@ public record RecoveredState(
 
     /** The reservation that the new owner stores at a clean stop. */
     public Reservation stopped(IdReservation ids, IdReservation.Stop at, String redis) {
+        // No more ids follow, so the limit drops to just above the last one that was used.
         long highMs = Math.max(ids.startMs(), ids.usedMs() + 1);
         return new Reservation(highMs, true, redis, at.ms(), lostBelowMs, lossMark, at.frontiers());
     }

@@ -27,7 +27,10 @@ final class ClaimWait {
     private final StoreUrl tier;
     private long beganNs;
     private int attempts;
+
+    /** {@code waits} is set once the tier has been slow or has failed, and {@link #isOver} once the owner may serve. */
     private volatile boolean waits;
+
     private volatile boolean isOver;
 
     ClaimWait(Vertx vertx, Clock clock, StoreUrl tier) {
@@ -57,6 +60,7 @@ final class ClaimWait {
         }
         boolean isLast = !mayRetry || clock.monotonicNs() - beganNs >= TimeUnit.MILLISECONDS.toNanos(GIVE_UP_MS);
         Promise<Void> due = Promise.promise();
+        // A failure of Redis ends the start at once. A failure of the tier does so only in the last attempt.
         claim.onFailure(failure -> {
             if (failure instanceof LiveLogException) {
                 due.tryFail(failure);

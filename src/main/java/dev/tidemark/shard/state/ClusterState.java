@@ -55,6 +55,9 @@ record ClusterState(
         ReservationFile file = opened.data().reservation();
         return vertx.executeBlocking(() -> Map.entry(Objects.requireNonNull(file.read()), file.text()))
                 .compose(written -> {
+                    // Once copies go to the tier, `copies` writes to both Redis and the tier. The permission to create
+                    // a reservation is used up by this write. compareAndSet() keeps a permission that was granted
+                    // meanwhile.
                     boolean creates = mayCreate.get();
                     return copies.hasBegun()
                             ? copies.write(

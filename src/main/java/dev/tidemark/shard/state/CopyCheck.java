@@ -82,6 +82,7 @@ final class CopyCheck {
      * rightful owner's term.
      */
     void beforeClaim(TierOwner listed) {
+        // If the newest claim is this owner's own, from an earlier attempt, keep what that attempt has found.
         isAfterStop = listed.isNewestAStop() || (isAfterStop && listed.isNewestOurs());
         refuseLeftRun(listed.newestCopy());
     }
@@ -93,6 +94,8 @@ final class CopyCheck {
         refuseLeftRun(listed.copy());
         beginCopiesIf(listed.format() >= StoredFormat.TERMS);
         copy = listed.copy();
+        // An earlier owner may still serve on another primary. Wait as long as the longest possible lease before this
+        // owner serves.
         if (!isUnsafe && !isAfterStop && found.mayHaveRival(copy)) {
             leaseEnded = machine.vertx().timer(PrefixOwner.LEASE_MS_MAX);
         }
@@ -115,7 +118,10 @@ final class CopyCheck {
         return found.isOlderThan(copy) || found.additions().isUnchecked();
     }
 
-    /** See {@link Succession.Ports#compareCopy}. */
+    /**
+     * Adds the comparison's result to the evidence: whether a loss is suspected, and a bound for earlier owners' ids.
+     * Completes once no earlier owner can still serve on another primary.
+     */
     Future<Evidence.Claims> addTo(Evidence.Claims claims) {
         return leaseEnded.map(new Evidence.Claims(
                 claims.epochInRedis(),

@@ -44,6 +44,7 @@ final class DeletedStreams {
      */
     synchronized Future<Void> add(StreamId stream) {
         waiting.add(stream.generation());
+        // The first waiting deletion schedules a write, which takes all that wait by then.
         if (waiting.size() == 1) {
             lastWrite = lastWrite
                     .compose(before -> vertx.executeBlocking(Executors.callable(() -> file.add(takeWaiting())), false))
@@ -68,6 +69,7 @@ final class DeletedStreams {
         Set<StreamId> onDisk = Stream.concat(folders.streams().stream(), folders.unfinished().stream())
                 .map(StreamRecord::id)
                 .collect(Collectors.toSet());
+        // A stream that only Redis knows was either deleted, or its folder is missing. The file of deletions decides.
         List<StreamRecord> onlyInRedis = new TreeMap<>(registry)
                 .entrySet().stream()
                         .map(entry -> RecordText.described(entry.getKey(), entry.getValue()))

@@ -9,6 +9,9 @@ import io.vertx.core.json.JsonObject;
 /**
  * The reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
  *
+ * <p>A <i>run</i> of Redis lasts from one restart or failover to the next. Each reservation has a rising number, which
+ * Redis gets before the tier does.
+ *
  * @param run see {@link dev.tidemark.livelog.StoredEnds#runIds}
  * @param redisMs the time of Redis's clock
  */
@@ -73,7 +76,11 @@ record LastReservation(Additions additions, String run, long redisMs) {
         return additions.number < copy.number();
     }
 
-    /** True if an earlier owner may still serve on another primary. A copy that only announces a run may be that of a start which has failed. */
+    /**
+     * True if an earlier owner may still serve on another primary. There are three signs: the tier has a newer
+     * reservation than this Redis, the copy names another run, or the copy only announces a run. An announcement may
+     * come from a start that has failed since, so it doesn't show that the owner before has ended.
+     */
     boolean mayHaveRival(ReservationCopy copy) {
         return copy.exists() && (isOlderThan(copy) || !copy.isOn(run) || copy.moves() > 0);
     }

@@ -88,6 +88,8 @@ public final class LocalState implements ShardState {
                     SharedFiles files = new SharedFiles(data, records, archive);
                     Optional<ObjectStore> store =
                             Optional.ofNullable(options.tier()).map(tier -> machine.store(tier.url()));
+                    // On a worker: list the folders, open the shared queue, and settle streams that lie in both. Then,
+                    // if the tier responds, refuse a directory that is older than the tier.
                     Future<Listed> listed = TierStart.onWorker(vertx, () -> {
                                 StreamRecords.Listing all = DiskStart.list(records, machine.clock());
                                 SharedFiles.Opened young = files.open(
@@ -112,6 +114,8 @@ public final class LocalState implements ShardState {
                                             .map(onDisk));
                     Future<LiveLogParts> live = LiveLogParts.open(machine, options.redis(), data)
                             .onSuccess(opened -> steps.undoBy(opened::close));
+                    // Once Redis runs too: create the keys of restored streams, and compare Redis's registry with the
+                    // disk.
                     return Future.join(live, listed)
                             .compose(steps::unlessStopping)
                             .compose(both -> live.result().liveLog().registered())
@@ -123,6 +127,8 @@ public final class LocalState implements ShardState {
                             .compose(steps::unlessStopping)
                             .compose(registry -> vertx.executeBlocking(() -> {
                                 SharedFiles.Opened onDisk = listed.result().young();
+                                // Take the deleted and the young streams out of the registry. The remaining entries
+                                // should have folders, and comparedWith() lists those without one as absent.
                                 Map<String, String> others = new HashMap<>(registry);
                                 StreamRecords.Listing folders = deleted.takeFrom(
                                         others,

@@ -40,6 +40,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A <i>replica</i> is one of Redis. The shard has <i>left</i> a run once an owner has moved from it to another
  * primary. A stripe is <i>cut off</i> from the moment that its connection breaks until its next fence.
+ *
+ * <p>Each reservation is <i>replicated</i>, if Redis's replicas have all events, or names the run that alone has them.
+ * A copy either repeats a reservation, or only <i>announces</i> that the owner has moved to a new run. A <i>term</i> is
+ * an owner's time under one claim in the tier.
  */
 final class ReservationCopies implements Replicas.Witness {
     private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
@@ -89,7 +93,9 @@ final class ReservationCopies implements Replicas.Witness {
      */
     private volatile boolean isFirstCopyDue;
 
+    /** Time by which this machine's clock was last found ahead of Redis's. */
     private volatile long clockLeadMs;
+
     private volatile Future<?> lastCopy = Future.succeededFuture();
 
     /** True if the last copy that was needed has failed. */
@@ -101,8 +107,9 @@ final class ReservationCopies implements Replicas.Witness {
     private volatile boolean isUnreplicated;
 
     /**
-     * True if the tier has a copy of that unreplicated reservation. The next owner then detects the loss on a replica,
-     * whether or not the replica has the reservation.
+     * True if the tier has a copy of the last reservation, and that reservation is unreplicated. The next owner then
+     * detects a loss on a replica, whether or not the replica has the reservation. While a replica lags, appends wait
+     * until this is true.
      */
     private volatile boolean isRecorded;
 
@@ -137,7 +144,11 @@ final class ReservationCopies implements Replicas.Witness {
     /** Number of replicas that the last reservation names. */
     private int replicasWritten;
 
-    /** True if a new run may lack events that no replica had, until a reservation finds all stripes reconnected. */
+    /**
+     * True if a new run may lack events that no replica had, and not all stripes have checked that yet. Each
+     * reservation carries this flag, so that the next owner suspects a loss if this one ends meanwhile. The first
+     * reservation that finds all stripes reconnected clears it.
+     */
     private boolean isUnchecked;
 
     /** True unless the tier has a reservation that was written to this run. */
@@ -188,6 +199,7 @@ final class ReservationCopies implements Replicas.Witness {
             number = Math.max(number, copy.number());
             confirmedNumber = Math.max(confirmedNumber, copy.number());
             mayReturn = isAfterStop;
+            // The tier must learn of this run if it has no copy yet, or if an owner may still serve on another run.
             isNewRun |= !copy.exists() || found.mayHaveRival(copy);
         }
         return hasBegun && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
@@ -219,9 +231,13 @@ final class ReservationCopies implements Replicas.Witness {
 
     // ---- runs of Redis
 
-    /** See {@link dev.tidemark.livelog.redis.PrefixOwner.Witness#moveTo}. */
+    /**
+     * Records that the owner continues with another run of Redis, and announces that in the tier. Must complete before
+     * the run is used. Fails if the shard has left that run earlier.
+     */
     Future<Void> moveTo(String next) {
         synchronized (this) {
+            // The replicas of the old run don't count for the new one.
             if (!next.equals(run)) {
                 liveLog.replicas().expect(0);
             }
@@ -294,6 +310,7 @@ final class ReservationCopies implements Replicas.Witness {
             numbered = numbered(text);
             written = number;
         }
+        // A replicated reservation ends the tier's record that only this Redis has the events.
         if (isReplicated) {
             isRecorded = false;
         }
@@ -302,6 +319,8 @@ final class ReservationCopies implements Replicas.Witness {
                 .compose(onAllReplicas -> {
                     onWritten.run();
                     isUnreplicated = !isReplicated;
+                    // The tier needs a copy if a replica lacks the reservation, or if the limit is so far ahead that
+                    // Redis's clock doesn't bound it.
                     return redisMs.map(
                             nowMs -> !onAllReplicas || reservation.highMs() > nowMs + IdReservation.LEAD_MS_MAX);
                 })
@@ -329,7 +348,10 @@ final class ReservationCopies implements Replicas.Witness {
         clockLeadMs = Math.max(0, Math.min(CLOCK_LEAD_MS_MAX, clock.wallMs() - redisMs));
     }
 
-    /** See {@link IdReservation.Store#clockLeadMs}. */
+    /**
+     * Time by which this machine's clock is ahead of Redis's, once copies have begun. The limit then moves in smaller
+     * steps, so that it rarely needs a copy.
+     */
     long clockLeadMs() {
         return hasBegun ? clockLeadMs : 0;
     }
@@ -352,6 +374,7 @@ final class ReservationCopies implements Replicas.Witness {
             copied = lastCopy.timeout(PATIENCE_MS, TimeUnit.MILLISECONDS);
         }
         return copied.transform(ended -> {
+            // A shard that was serving before copies began doesn't wait for its first one.
             if (ended.failed() && isFirstCopyDue) {
                 return Future.succeededFuture(false);
             }
@@ -369,6 +392,7 @@ final class ReservationCopies implements Replicas.Witness {
         });
     }
 
+    /** Records a stored copy, and returns true. The run stays new if the owner has moved again during the write. */
     private synchronized boolean noteCopy(long movesBefore) {
         isNewRun = moves != movesBefore;
         mayReturn = false;
@@ -387,6 +411,7 @@ final class ReservationCopies implements Replicas.Witness {
                         if (newest.hasLeft(present) && !isAnyRunFit) {
                             throw leftRun();
                         }
+                        // An announcement repeats an old reservation. It must not lower the limit that the tier has.
                         long boundMs = ofMoves == 0 ? highMs : Math.max(highMs, newest.highMs());
                         return newest.next(ours, ofNumber, ofMoves, boundMs, present);
                     },
@@ -409,6 +434,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     // ---- for the replicas
 
+    /** Called after Redis's replicas were counted. Writes the reservation again if it is outdated. */
     @Override
     public void counted() {
         Serving shard = serving;
@@ -426,6 +452,7 @@ final class ReservationCopies implements Replicas.Witness {
         if (replicas.isLagging() && !isRecorded) {
             return true;
         }
+        // The other changes can wait until all stripes have reconnected.
         boolean differs =
                 isNewRun || isUnchecked || replicas.seen() != replicasWritten || (isUnreplicated && replicas.haveAll());
         return differs && !isCutOff();

@@ -175,6 +175,8 @@ public final class TakeOver {
     private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
+        // Only an owner that finds no reservation in Redis may create one. Later writes only replace it, so that a loss
+        // of all of Redis's data stays visible.
         AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
         ReservationCopies copies = claiming.copies;
         Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || ownership.isUnsafe()
@@ -182,6 +184,7 @@ public final class TakeOver {
                 : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
         Interim interim = claiming.interim;
         if (interim != null) {
+            // An interim owner has no streams on disk, no shared queue, and no claim on the tier that it could use.
             OpenedState nothing = new OpenedState(
                     data,
                     live,
@@ -425,10 +428,12 @@ public final class TakeOver {
             Future<Collection<String>> tombstones = liveLog.tombstones();
             known = Future.all(registered, tombstones)
                     .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
-            // If an epoch is missing between the last owner's and this one, its owner may have served on another Redis.
+            // The voucher is trusted only if no loss is suspected, and the last claim in Redis has the epoch just
+            // before this one. If an epoch is missing in between, its owner may have served on another Redis.
             vouched = doubted || liveLog.claimBefore() != epoch - 1
                     ? Future.succeededFuture(Optional.empty())
                     : voucher.find(epochInRedis());
+            // A prepared owner has the archives, so it won't be an interim one, and needs no ends.
             ends = isPrepared()
                     ? Future.succeededFuture(Map.of())
                     : liveLog.ends().all();
@@ -463,6 +468,8 @@ public final class TakeOver {
 
         @Override
         public Future<?> continueTerm() {
+            // Serving without an own claim in the tier needs three things: no sign of a loss, a voucher that names the
+            // last owner's term, and proof that this owner has ended.
             if (check.seesLoss()) {
                 return Future.failedFuture("Redis may have lost events");
             }
@@ -478,6 +485,7 @@ public final class TakeOver {
             if (note == null) {
                 return Future.failedFuture("Redis names no term");
             }
+            // The last owner has ended if it said so in Redis, or if its port refuses connections.
             Future<Boolean> hasEnded =
                     liveLog.predecessor().hasStopped() ? Future.succeededFuture(true) : refuses.apply(note.url());
             return hasEnded.compose(ended -> {
@@ -490,13 +498,15 @@ public final class TakeOver {
 
         @Override
         public Future<?> waitForTier(Future<?> claim) {
+            // Only a start with a voucher keeps waiting. Without one, a new start elsewhere loses nothing.
             return wait.next(claim, vouched.result().isPresent() && !liveLog.isFenced());
         }
 
         @Override
         public Future<?> inheritVoucher() {
             wait.end();
-            // After a loss in Redis, the ends there can't be trusted either.
+            // After a loss in Redis, the ends there can't be trusted either. A higher epoch in the tier shows such a
+            // loss: Redis has forgotten an owner.
             if (check.seesLoss() || (tierClaim.succeeded() && tierClaim.result() > epochInRedis())) {
                 vouched = Future.succeededFuture(Optional.empty());
             }
@@ -507,6 +517,7 @@ public final class TakeOver {
 
         @Override
         public Future<Boolean> isInterim(Future<?> claim) {
+            // An interim owner needs a voucher and a reservation, and isn't needed if the archives are prepared.
             if (isPrepared() || vouched.result().isEmpty() || reserved.result().isEmpty()) {
                 return Future.succeededFuture(false);
             }
@@ -516,6 +527,8 @@ public final class TakeOver {
             Future<?> soon = isLarge
                     ? Future.failedFuture("too many streams")
                     : claim.timeout(TIER_PATIENCE_MS, TimeUnit.MILLISECONDS);
+            // A claim in time means a normal start. Otherwise become an interim owner, unless the shard has left this
+            // Redis.
             return soon.map(false)
                     .recover(late -> check.isOnLeftRun()
                             ? Future.failedFuture(late)
@@ -534,8 +547,9 @@ public final class TakeOver {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
                 seen = ours.newest();
-                // An own claim may be stored although its request failed. It must not look like that of an owner that
-                // Redis has forgotten.
+                // On a retry, the newest claim may be this owner's own: it may be stored although its request failed.
+                // Its epoch would look like that of an owner that Redis has forgotten. So keep the epoch from the first
+                // listing.
                 epochSeen = epochSeen >= 0 && ours.isNewestOurs() ? epochSeen : ours.newestShardEpoch();
                 return epochSeen;
             }));
@@ -543,6 +557,7 @@ public final class TakeOver {
 
         @Override
         public Future<Boolean> redisHasStreams() {
+            // Idle streams aren't in the registry, and show only by their ends.
             return liveLog.registered()
                     .compose(registered ->
                             registered.isEmpty() ? ends.map(idle -> !idle.isEmpty()) : Future.succeededFuture(true));
@@ -573,6 +588,8 @@ public final class TakeOver {
         @Override
         public Future<Boolean> restore() {
             return TierStart.onWorker(vertx, () -> {
+                // Restore the tier's streams with their current records, then add those that only Redis knows. Last,
+                // check whether the previous owner's marker of a clean stop matches what was restored.
                 ShardRecords records = new ShardRecords(known.result());
                 copy(data, owner.result(), records::present);
                 Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
@@ -635,15 +652,19 @@ public final class TakeOver {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
-        // The queue is opened again if it was restored anew, which removes its index.
+        // Reuse the queue that the preparation has opened. If the queue was restored anew since, its index folder, the
+        // second of own(), is gone, and the queue must be opened again.
         SharedFiles.Opened shared = read != null
                         && Files.exists(Archive.folderOf(
                                 data.archive(), read.own().get(1).id()))
                 ? read
                 : queue(data);
+        // The queue may take new streams if the tier had one, because the cluster has its format then.
         shared.queue().admit(hasQueue());
         QueueCatchUp queue = new QueueCatchUp(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
+        // Collect Redis's records that the restore hasn't applied: those of streams that the tier lacks, and those of
+        // streams in the queue. catchUp() writes them to the queue, and returns the ones that need a folder.
         List<StreamRecord> rest = new ArrayList<>(
                 known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), machine.store(url())));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);

@@ -66,6 +66,8 @@ final class ArchiveSurvey implements StartupFolds.Ports {
 
     void begin(StreamDirectory directory) {
         Collection<KeeperStream> streams = directory.view();
+        // Four jobs: the folders of idle streams, the folders of awake ones, folders whose check is unfinished, and the
+        // events that killed processes have left in Redis.
         if (!dependencies.opened().young().own().isEmpty()) {
             dependencies
                     .work()
@@ -150,6 +152,7 @@ final class ArchiveSurvey implements StartupFolds.Ports {
     }
 
     private void finishChecks(StreamDirectory directory) {
+        // Check each waiting folder at most once. check() queues it again if it is still unfinished.
         for (int left = unfinishedCount(); left > 0 && !archives.heads().isEmpty(); left--) {
             Optional.ofNullable(directory.find(takeUnfinished())).ifPresent(this::check);
         }

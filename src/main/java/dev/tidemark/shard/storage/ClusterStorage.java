@@ -56,6 +56,7 @@ public final class ClusterStorage extends TieredStorage {
         ends = new EndWriter(
                 dependencies.liveLog().ends(), epoch, note, new ForEnds(), CallerContext.of(dependencies.vertx()));
         holds = new JournalHolds(dependencies.liveLog());
+        // Beyond the tier's rules, a trim needs the stream's end in Redis, and must spare what a journal holds.
         TierRules ofTier = super.rules();
         rules = new TierRules(
                 holds.limit(ends::trimmable), ofTier.prunable(), ofTier.leavable(), ofTier.localMaxAgeMs());

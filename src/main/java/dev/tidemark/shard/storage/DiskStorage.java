@@ -281,6 +281,7 @@ public class DiskStorage implements Storage {
                 BackgroundWork.SELDOM_MS,
                 "the groups of deleted streams can't be removed",
                 () -> work.awaited(journals.deleteStrays(opened.listing()::isUnreadable)));
+        // The records of the start's listing aren't needed any more, so free their memory.
         opened.listing().forgetStreams();
         young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
@@ -289,10 +290,12 @@ public class DiskStorage implements Storage {
     private void closeUnused() {
         Archive archives = dependencies.opened().archive();
         archives.closeUnused();
+        // Limit the cache of the queue's inflated blocks to this shard's share.
         young.queue()
                 .keepBlocks(
                         Math.min(KEPT_BLOCKS_BYTES_MAX, dependencies.machine().heapBytes() / KEPT_BLOCKS_PART)
                                 / dependencies.options().shards());
+        // Drop the archive objects of idle streams, unless a cached tail still refers to them.
         if (young.queue().exists()) {
             archives.forgetClosed(stream -> young.queue().catalog().has(stream)
                     && !streams().isAwake(stream.name())
@@ -308,6 +311,7 @@ public class DiskStorage implements Storage {
                 : streams().view().stream()
                         .mapToLong(stream -> queue.catalog().folderBytes(stream.id()))
                         .sum();
+        // The queue's own bytes, plus the folders of young streams that are idle.
         return queue.upkeep().bytes() + Math.max(0, queue.catalog().folderBytes() - ofAwake);
     }
 
@@ -349,6 +353,10 @@ public class DiskStorage implements Storage {
 
     /** The callbacks of the shared queue to this shard. */
     private final class ForQueue implements QueueHost {
+        /**
+         * Prepares a move of a stream's events to its folder. The result runs once the folder has the events: it
+         * registers the folder, and reports it to the uploader.
+         */
         @Override
         public Runnable beginMove(StreamId id) {
             KeeperStream stream = young.idle().beginMove(id);
@@ -358,6 +366,9 @@ public class DiskStorage implements Storage {
             };
         }
 
+        /**
+         * True for an ordinary stream: it has one stripe and no window, and isn't a member, a collection or adopted.
+         */
         @Override
         public boolean isPlain(StreamId id) {
             KeeperStream stream = streams().find(id);
@@ -369,6 +380,10 @@ public class DiskStorage implements Storage {
                     && !stream.snapshot(0).hasWindow();
         }
 
+        /**
+         * True if a direct stream may become young. The registry in Redis must list both the queue and the stream
+         * first.
+         */
         @Override
         public boolean mayEnter(StreamId id) {
             KeeperStream stream = streams().find(id);
@@ -377,6 +392,7 @@ public class DiskStorage implements Storage {
 
         @Override
         public boolean isCopied(StreamId folder, Position through) {
+            // A mark of MAX means that nothing waits for the tier.
             return tierHas(folder, through) || prunable().of(folder).equals(Position.MAX);
         }
 
@@ -398,6 +414,7 @@ public class DiskStorage implements Storage {
             if (isDirect && (!queue.writesPieces() || !stream.settings().arrivesInOrder())) {
                 return false;
             }
+            // A young stream's folder has its events up to the base. The stream stays awake until the tier has these.
             Position base = isDirect ? null : queue.catalog().base(id);
             if (base != null && !tierHas(id, base)) {
                 return false;

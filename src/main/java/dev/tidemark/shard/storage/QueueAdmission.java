@@ -19,6 +19,8 @@ import org.slf4j.event.Level;
  * <p>The queue has two stored formats. {@link StoredFormat#SHARED_QUEUE} admits streams to it.
  * {@link StoredFormat#PIECES} lets each fold add only its new events. To <i>begin</i> a format is to store its marker,
  * which locks older versions out.
+ *
+ * <p>A queue that exists already, as after a take-over, still needs its format before it takes new streams.
  */
 final class QueueAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(QueueAdmission.class);
@@ -55,6 +57,7 @@ final class QueueAdmission {
     }
 
     private boolean isDue() {
+        // The threshold is for all shards together.
         int many =
                 dependencies.machine().fleetStreams() / dependencies.options().shards();
         return queue.exists() || streams.count() >= many;

@@ -55,6 +55,8 @@ final class RedisRecords implements RecordStore {
 
     @Override
     public Future<Void> create(CatalogEntry stream) {
+        // A member other than the head always has its head's id, so an earlier member with that id may have left
+        // traces. `false` says that nothing is in doubt before the first write.
         return stream.record().followsAHead()
                 ? writeUntilKnown(() -> checkRemoved(stream.record()).compose(free -> createMember(stream)), false)
                 : local.create(stream);
@@ -65,6 +67,7 @@ final class RedisRecords implements RecordStore {
      * A head recreates its members if Redis has lost its deletion.
      */
     private Future<Void> checkRemoved(StreamRecord member) {
+        // Only a member that replaces a lost one has this time.
         if (member.madeAnewMs() == 0) {
             return Future.succeededFuture();
         }
@@ -105,6 +108,8 @@ final class RedisRecords implements RecordStore {
     @Override
     public Future<Void> markDeleted(StreamRecord record) {
         String text = RecordText.file(record.tombstone());
+        // Redis gets the tombstone first. If the local step then fails, the tombstone is taken back. That is retried
+        // until it is certain (`true`), because Redis already differs from this server.
         return writeUntilKnown(() -> liveLog.storeTombstone(record.id(), text), false)
                 .compose(buried -> local.markDeleted(record)
                         .recover(failure -> writeUntilKnown(() -> liveLog.dropTombstone(record.id()), true)

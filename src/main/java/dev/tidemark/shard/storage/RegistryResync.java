@@ -73,6 +73,10 @@ final class RegistryResync {
                 .compose(this::register);
     }
 
+    /**
+     * The awake streams whose records are missing or different in the registry. Leaves out streams that weren't opened
+     * since they were idle: they have no keys in Redis, so the registry must not list them.
+     */
     private List<KeeperStream> differing(Map<String, String> registered) {
         return streams.get().view().stream()
                 .filter(stream -> !stream.idleState().isUnopened()
@@ -86,6 +90,7 @@ final class RegistryResync {
         Future<?> done = Future.succeededFuture();
         for (int from = 0; from < all.size(); from += AT_ONCE) {
             List<KeeperStream> some = all.subList(from, Math.min(all.size(), from + AT_ONCE));
+            // Each batch runs after the previous one, whatever its outcome, and then passes on any earlier failure.
             Future<?> before = done;
             done = before.transform(ended ->
                             Future.join(some.stream().map(this::register).toList()))

@@ -22,16 +22,28 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Removes erased events from a shard's files, and from their copies in the tier. */
+/**
+ * Removes the payloads of erased events from a shard's storage. To <i>sweep</i> a place is to rewrite it with blanks
+ * for those events. The places are Redis's append-only file, the shared queue, the streams' folders, and their segments
+ * in the tier. {@link ErasureTargets} describes each operation.
+ */
 final class ShardErasureTargets implements ErasureTargets {
     private static final long POLL_MS = 500;
+
+    /** Shortest time limit of a wait for a background rewrite. */
     private static final long WAIT_MS_MIN = 60_000;
+
     private final Storage storage;
     private final StreamStore store;
     private final SharedQueue queue;
     private final Storage.Dependencies dependencies;
+
+    /** Has Redis rewrite its append-only file; null if Redis is external. */
     private final @Nullable AofScrubber scrubber;
-    /** Sweeps one folder at a time, because each rewritten file needs space. */
+
+    /**
+     * Sweeps one folder at a time, because each rewritten file needs space. All tasks use the same key, {@code true}.
+     */
     private final KeyedSerializer<Boolean> folders;
     /** Sweeps one stream's segments at a time, so that uploads can run in between. */
     private final KeyedSerializer<Boolean> segments;
@@ -47,12 +59,14 @@ final class ShardErasureTargets implements ErasureTargets {
         segments = new KeyedSerializer<>(CallerContext.of(dependencies.vertx()));
     }
 
+    /** Runs a call on the tier, or succeeds at once if there is none. */
     private Future<?> inTier(Function<TierSync, Future<?>> call) {
         return storage.tier().map(call).orElse(Future.succeededFuture());
     }
 
     @Override
     public Future<?> store(LiveStream stream) {
+        // Fold, and upload even if the tier isn't required. The second fold trims what the upload has released.
         return storage.awaitAllDurable(stream)
                 .compose(folded -> inTier(tier -> tier.keep(stream, folded)))
                 .compose(kept -> storage.folds().foldAll(stream));
@@ -70,6 +84,7 @@ final class ShardErasureTargets implements ErasureTargets {
                 .filter(tier -> tier.trimmable() != SafeMark.NOT_NEEDED
                         && tier.metrics().isReached())
                 .isPresent();
+        // If the upload fails, still trim as far as is allowed without it.
         return uploads
                 ? store(stream)
                         .transform(stored -> stored.succeeded()
@@ -80,6 +95,7 @@ final class ShardErasureTargets implements ErasureTargets {
 
     @Override
     public Future<?> rewriteRedisFile() {
+        // erased() requests a rewrite, and returns a check for its end.
         BooleanSupplier scrubbed = scrubber == null ? () -> true : scrubber.erased();
         return until("Redis hasn't written its file anew", () -> Future.succeededFuture(scrubbed.getAsBoolean()));
     }
@@ -101,6 +117,7 @@ final class ShardErasureTargets implements ErasureTargets {
 
     @Override
     public Future<?> sweepQueue() {
+        // Request a compaction, wait for its end, and then wait until the tier has dropped the queue's old segments.
         return !queue.exists()
                 ? Future.succeededFuture()
                 : dependencies
@@ -119,6 +136,7 @@ final class ShardErasureTargets implements ErasureTargets {
      */
     private Future<Void> until(String otherwise, Supplier<Future<Boolean>> holds) {
         Promise<Void> done = Promise.promise();
+        // Wait for an eighth of the time within which erased bytes must be gone, and at least WAIT_MS_MIN.
         check(otherwise, holds, Math.max(WAIT_MS_MIN, dependencies.options().eraseWithinMs() / 8), done);
         return done.future();
     }
@@ -151,12 +169,15 @@ final class ShardErasureTargets implements ErasureTargets {
         if (!store.hasFolder(stream.id())) {
             return Future.succeededFuture();
         }
+        // through() is the end of the erased history; ZERO if only single events are erased. MAX_VALUE sets no size
+        // limit.
         Future<?> pruned = erasure.through().equals(Position.ZERO)
                 ? Future.succeededFuture()
                 : storage.folds().prune(stream, erasure.through().next(), Long.MAX_VALUE);
         return pruned.transform(tried -> sweep.get());
     }
 
+    /** Rewrites the files of a stream's folder that have erased payloads. Fails if some couldn't be rewritten. */
     private Future<Void> rewriteFiles(StreamId stream, Erasure erasure) {
         FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
         Promise<Void> done = Promise.promise();
@@ -170,6 +191,10 @@ final class ShardErasureTargets implements ErasureTargets {
                 .compose(trouble -> trouble.isEmpty() ? Future.succeededFuture() : Future.failedFuture(trouble));
     }
 
+    /**
+     * Runs the sweep's steps until it is done; each step returns the next. A STEP does a bounded part of the work on a
+     * worker, while folds continue. A SWAP puts a rewritten file in place, and so runs between folds.
+     */
     private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
         if (next == FolderSweep.Next.CLOSE) {
             done.complete();

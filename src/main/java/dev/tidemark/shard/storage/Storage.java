@@ -155,7 +155,11 @@ public interface Storage extends FinalStop {
         return folds().status(stream).watermark();
     }
 
-    /** See {@link dev.tidemark.group.JournalLog#pinSnapshot}. */
+    /**
+     * Keeps a journal's entries in Redis from its snapshot at {@code first} on, so that an interim owner can load the
+     * groups. False if Redis already lacks that entry; the caller then writes a new snapshot. Only a cluster's owner
+     * has anything to do.
+     */
     default Future<Boolean> hold(LiveStream journal, Position first) {
         return Future.succeededFuture(true);
     }

@@ -116,8 +116,10 @@ public class TieredStorage extends DiskStorage {
     }
 
     /**
-     * Remembers a young stream until the shared queue's upload covers it. The upload may end before its fold is
-     * reported, so the copy is checked after the stream is added.
+     * Remembers a young stream until the tier has its newest entry in the shared queue. Its trim waits for that.
+     *
+     * <p>The upload may already have ended when the fold is reported here. So the stream is added first, and the copy
+     * is checked afterwards. In the other order, an upload could end in between, and be missed.
      */
     private void awaitCopy(KeeperStream stream) {
         if (young.queue().catalog().has(stream.id())) {
@@ -141,6 +143,7 @@ public class TieredStorage extends DiskStorage {
         }
     }
 
+    /** Called after an upload of the shared queue. Lets all streams that have waited for it be trimmed. */
     private void queueUploaded() {
         List<KeeperStream> waiting;
         synchronized (uncopied) {
@@ -271,6 +274,10 @@ public class TieredStorage extends DiskStorage {
             return Objects.requireNonNull(visits).next();
         }
 
+        /**
+         * The archives that the tier copies for a stream: its folder if it has one, and the shared queue if it is
+         * young.
+         */
         @Override
         public List<TierUpload.Source> sources(LiveStream stream) {
             StreamId id = stream.id();
@@ -348,6 +355,10 @@ public class TieredStorage extends DiskStorage {
             }
         }
 
+        /**
+         * Ends a deletion, once the tier has nothing of the stream: removes its keys, its row in the queue, and its
+         * tombstone.
+         */
         @Override
         public Future<Void> forget(StreamId stream, int stripes) {
             return dependencies

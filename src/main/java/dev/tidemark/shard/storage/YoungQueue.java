@@ -45,6 +45,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs the shared queue in a shard: lets its streams become idle, schedules its upkeep, and offers it to the tier. Any
  * thread.
+ *
+ * <p>The queue is stored like two hidden streams, its entries and its index; {@code own()} has their records. The
+ * <i>registry</i> is the list of awake streams in Redis.
  */
 final class YoungQueue {
     private static final Logger LOG = LoggerFactory.getLogger(YoungQueue.class);
@@ -132,6 +135,8 @@ final class YoungQueue {
             LOG.info("streams in the shared queue: {}", all.count());
         }
         Set<Generation> registered = opened.young().registered();
+        // A stream may have been open if Redis's registry or the file of acknowledgements names it. Adopted streams are
+        // always awake.
         for (StreamRecord stream :
                 queue.catalog().streams(one -> one.isAdopted() || registered.contains(one) || ids.wasOpen(one))) {
             all.foundAwake(stream.id().name(), registered.contains(stream.id().generation()));
@@ -180,7 +185,10 @@ final class YoungQueue {
         return () -> Optional.ofNullable(round).ifPresent(IdleRound::stop);
     }
 
-    /** See {@link IdleRound.Archives#isDurable}. */
+    /**
+     * True if Redis needn't keep a young stream's archived events: the queue's index has its newest entry, nothing is
+     * left to do for it, and the tier has that entry if trims wait for the tier.
+     */
     boolean hasForGood(StreamId id, SafeMark copied) {
         return queue.catalog().isSettled(id) && isCopied(id, copied);
     }
@@ -294,6 +302,7 @@ final class YoungQueue {
      */
     private Future<?> register() {
         StreamRecord own = opened.young().own().get(0);
+        // A limit of 0 means that no reservation is stored yet.
         return isRegistered || dependencies.ids().ids.limitMs() <= 0
                 ? Future.succeededFuture()
                 : liveLog.register(own.id(), RecordText.description(own))
@@ -309,7 +318,11 @@ final class YoungQueue {
         idle().scheduleWakeUps();
     }
 
-    /** See {@link QueueUpkeep#tend}. */
+    /**
+     * Does a bounded part of the queue's upkeep, such as a compaction. True if there is more to do at once.
+     *
+     * @param spareBytes free disk space beyond the needs of appends and folds
+     */
     private boolean runUpkeep(SafeMark prunable, long spareBytes) {
         if (queue.upkeep().takeLoss()) {
             noteLoss();
@@ -332,6 +345,7 @@ final class YoungQueue {
     /** Checks for missing files of the queue, and removes damaged ones that a compaction has outdated. */
     private void check() throws IOException {
         for (StreamRecord own : opened.young().own()) {
+            // cut() is the position up to which compactions have outdated the queue's entries.
             if (!queue.inTier().cut().equals(Position.ZERO)) {
                 SharedFiles.removeAside(
                         opened.archive().stream(own).path(),
@@ -344,6 +358,7 @@ final class YoungQueue {
 
     // ---- the tier, which copies the queue like one stream
 
+    /** The queue as an archive to upload; empty until it exists and has its format. */
     Optional<TierUpload.Source> source() {
         ArchiveReader entries = queue.inTier().entries();
         return entries == null || queueId == null || !queue.isAdmitted()
@@ -359,7 +374,12 @@ final class YoungQueue {
                         Position.ZERO));
     }
 
-    /** See {@link TierSync.Ports#withYoung}. */
+    /**
+     * Extends the tier's safe marks to young streams. A young stream's mark follows from how far the tier has the
+     * shared queue. A stream gets the higher of that mark and the one of its own folder.
+     *
+     * @param ofSources the marks of the uploaded archives: the folders and the queue
+     */
     SafeMark withYoung(SafeMark ofSources, BiPredicate<StreamId, Position> tierHas) {
         StreamId id = queueId;
         return id == null
