@@ -72,6 +72,7 @@ public final class ClusterFormat implements FormatGate {
      * a cause attached, isn't retried.
      */
     private Future<Void> awaitOwners(int format, int checksLeft, Throwable failure) {
+        // Give up if the checks are used up, if the refusal is permanent (an older node), or if the tier has failed.
         if (checksLeft == 0
                 || !(failure instanceof Problem refused && refused.kind().retryable())
                 || failure.getCause() != null) {

@@ -31,8 +31,8 @@ public final class ClusterIdentity {
     private final Map<String, Claim> claims = new HashMap<>();
 
     /**
-     * The stored format with which the cluster began: the highest {@code began_with} of the claims, or 1 if they have
-     * none, as before format 8.
+     * The stored format with which the cluster began: the highest {@code began_with} of the claims. It is 1 if no claim
+     * has that field, as in a cluster that an older release has created.
      */
     private int claimedBegin = 1;
 
@@ -80,6 +80,7 @@ public final class ClusterIdentity {
                 .map(Claim::id)
                 .findAny()
                 .orElse("");
+        // Redis names a cluster that this tier doesn't know, so the two don't belong together.
         if (id.isEmpty() && !node.id.isEmpty()) {
             throw new IllegalStateException(
                     "this isn't the tier of the cluster on " + node.redis
@@ -88,6 +89,8 @@ public final class ClusterIdentity {
                                     : "; use the tier.url and redis.url of the other nodes, and check that the tier's disk is mounted"));
         }
         claims.values().forEach(claim -> check(claim, replacesRedis));
+        // Without any claim, this is the cluster's first node. The tier must then be empty, or a copy that was made for
+        // this cluster. The owners of a single server's tier have claims of another kind, in another folder.
         if (claims.isEmpty() && marker != null) {
             marker.admit(node.name, node.shards);
         } else if (claims.isEmpty() && !TierContents.claims(store).isEmpty()) {
@@ -171,6 +174,7 @@ public final class ClusterIdentity {
             }
             store.putText(FOLDER + UUID.randomUUID() + ".json", json + "\n", data.resolve("cluster.part"));
         }
+        // A new id was made, so any other claims are of a Redis that the operator has replaced.
         if (id.isEmpty()) {
             for (String old : claims.keySet()) {
                 store.delete(old);

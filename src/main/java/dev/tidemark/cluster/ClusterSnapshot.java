@@ -35,6 +35,7 @@ record ClusterSnapshot(
         Map<Integer, NodeLine> lines = new HashMap<>();
         for (int shard = 0; shard < urls.length; shard++) {
             boolean mine = owners.of(shard).node().equals(me);
+            // A shard that this node owns but doesn't serve yet has no address, whatever this node's last line says.
             urls[shard] = here.contains(shard) ? ownUrl : mine ? "" : owners.url(shard);
             NodeLine line = liveness.line(owners.of(shard).node());
             if (line != null && !here.contains(shard) && !urls[shard].isEmpty()) {
@@ -42,9 +43,11 @@ record ClusterSnapshot(
             }
         }
         Map<String, Integer> formats = new HashMap<>();
+        // A restarted node and its predecessor may share an address for a moment. The older format counts then.
         liveness.present().values().forEach(line -> formats.merge(line.url(), line.format(), Math::min));
         Map<Integer, String> awaited = new HashMap<>();
         for (NodeLine line : liveness.present().values()) {
+            // Leave out shard numbers that this cluster doesn't have. The first text that isn't empty wins.
             for (int shard : line.waiting().headMap(urls.length).keySet()) {
                 awaited.merge(
                         shard,
@@ -62,6 +65,7 @@ record ClusterSnapshot(
                 liveness.present().values().stream().allMatch(NodeLine::takesParts));
     }
 
+    /** True unless the shard's owner is too old for calls over a link between nodes. */
     boolean takesCalls(int shard) {
         NodeLine line = lines.get(shard);
         return line == null || line.takesCalls();

@@ -100,7 +100,7 @@ final class ClusterStatus {
         return lags != null && lags.isInterim();
     }
 
-    /** See {@link NodeLine#awaited}. */
+    /** Describes what a shard waits for, according to the first running node that has a reason; empty if none has. */
     private String awaited(int shard) {
         return first(nodes.stream()
                 .filter(node -> !node.isGone())
@@ -236,6 +236,8 @@ final class ClusterStatus {
      * node can take shards.
      */
     private String whyNoStop(NodeStatus node) {
+        // The table says that this node is dead. If it still responds and serves shards, it may be connected to another
+        // primary of Redis, where it has events that the rest of the cluster lacks.
         if (node.isGone()) {
             boolean saysItServes =
                     node.report() != null && !node.line().serving().isEmpty();

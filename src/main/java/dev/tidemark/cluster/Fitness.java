@@ -31,7 +31,8 @@ final class Fitness {
     /**
      * Updates the state after a heartbeat.
      *
-     * @param trouble see {@link ShardHost#trouble}
+     * @param trouble the reason why shards can't work well on this node, such as a full disk; empty if there is
+     *     none
      * @param skewMs lower bound of the difference between this node's clock and Redis's
      */
     void update(String trouble, long skewMs, long nowMs) {

@@ -51,28 +51,40 @@ public final class HostedShard {
         return lock().compose(data -> takeOver.prepare(data, true));
     }
 
-    /** See {@link TakeOver#claimTier}. */
+    /**
+     * Completes once an interim owner has stored its claim in the tier. That shows that the tier accepts writes, and
+     * that no earlier owner changes it any more.
+     */
     Future<?> claimTier() {
         return takeOver.claimTier();
     }
 
-    /** See {@link TakeOver#waitsForTier}. */
+    /** True if the start or the running shard waits for the tier, or if the start has failed for that reason. */
     boolean waitsForTier() {
         return takeOver.waitsForTier();
     }
 
-    /** See {@link ShardHost#hasLeftPrimary}. */
+    /**
+     * True if the tier shows that an owner of this shard has moved from this node's primary of Redis to another one.
+     * This node's Redis is then outdated, and the shard must not be served from it.
+     */
     boolean hasLeftPrimary() {
         return takeOver.isOnLeftRun();
     }
 
-    /** See {@link ShardHost#isFenced}. */
+    /** True if the shard must stop here: another owner has shut it out, or this node's Redis is outdated. */
     boolean isFenced() {
         return shard().isFenced() || takeOver.isOnLeftRun();
     }
 
-    /** See {@link ShardHost#start}. */
+    /**
+     * Takes the shard over and starts it. Completes when it can serve.
+     *
+     * @param doubted true if Redis may have lost events that the previous owner acknowledged
+     */
     public Future<Void> start(boolean doubted, FormatGate formats) {
+        // The last step, finish(), stores this owner's epoch in Redis. Until then, a next owner would still see any
+        // loss that this start has seen.
         return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
                 .compose(state -> Shard.start(machine, options, state, steps))
                 .compose(shard -> takeOver.finish().map(shard))
@@ -128,7 +140,8 @@ public final class HostedShard {
      */
     Future<Void> leaveLast(long timeoutMs) {
         Promise<Void> left = Promise.promise();
-        // Save as the first step of the stop, when lifetimes and other background work change nothing any more.
+        // Steps of a stop run in reverse order, so this one runs first. By then lifetimes and other background work
+        // change nothing any more. Collections stop copying before it, so that the last folds get all their events.
         shard().endCopying();
         steps.undoBy(() -> shard().finalStop()
                 .save(timeoutMs)

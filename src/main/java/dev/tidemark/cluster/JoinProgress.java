@@ -35,6 +35,7 @@ final class JoinProgress {
                 .max()
                 .orElse(0);
         String missing = "";
+        // The node must have its share: at most one shard fewer than the node with the most.
         if (!liveness.haveAllReported() || !owners.areServed() || !owners.isSettled(me)) {
             missing = "some shards have no owner, or are moving";
         } else if (served + 1 < most) {
@@ -43,8 +44,8 @@ final class JoinProgress {
             missing = "the node is fetching the archives of its shards";
         }
         isOver = missing.isEmpty();
-        // Count as available if no established node accepts shards. Otherwise one fault would keep all new nodes out of
-        // service.
+        // A node that already serves shards counts as available if no established node accepts any. Then the shards
+        // can't even out, and waiting for that would keep all new nodes out of service.
         boolean isNeeded = served > 0
                 && others.values().stream()
                         .noneMatch(line -> line.accepting() && line.phase() == NodeLine.Phase.SERVING);

@@ -39,6 +39,10 @@ import org.slf4j.LoggerFactory;
  * instance of a shard under one epoch. Each runs in a Vert.x deployment of its own, so that undeploying it ends its
  * timers and threads. Owned by one event loop; any thread may call {@link #progress}, {@link #isFenced} and {@link
  * #trouble}.
+ *
+ * <p>An <i>interim</i> server serves a shard from Redis alone, while the archives are still in the tier. This class
+ * then prepares a <i>successor</i> for the next epoch, which fetches the archives into a directory of its own. Once
+ * that is ready, the node stops the interim server and starts the successor.
  */
 public final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
@@ -100,7 +104,10 @@ public final class LocalShards implements ShardHost {
     /** The last time at which each shard's start failed because the tier was unreachable. Any thread reads. */
     private final Map<Integer, Long> gaveUpNs = new ConcurrentHashMap<>();
 
-    /** The shards whose last start failed because they have left this node's primary of Redis. */
+    /**
+     * The shards whose last start failed because this node's primary of Redis is outdated: the tier shows that an owner
+     * has moved on to another primary.
+     */
     private final Set<Integer> leftPrimary = ConcurrentHashMap.newKeySet();
 
     private volatile Probe probe = Probe.NONE;
@@ -139,7 +146,7 @@ public final class LocalShards implements ShardHost {
         /** True if the last flush reached the tier. */
         private volatile boolean flushed;
 
-        /** See {@link ShardHost#isReplaced}. */
+        /** True once the successor of this interim server is prepared, so that this server can stop. */
         private volatile boolean isReplaced;
 
         Deployed(ShardOptions options, long epoch) {
@@ -213,6 +220,7 @@ public final class LocalShards implements ShardHost {
             discard(number, known);
         }
 
+        // The successor of an interim server is used if the shard gets exactly the epoch that it was prepared for.
         Deployed successor = successors.remove(number);
         if (successor != null && successor.epoch == epoch) {
             shards.put(number, successor);
@@ -222,6 +230,7 @@ public final class LocalShards implements ShardHost {
             throwAway(number, successor);
         }
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
+        // The new server waits for the stop of the last one. Without such a stop, "prepared" is already complete.
         Future<Void> vacated = stops.getOrDefault(number, fresh.prepared);
         // Clear the directory, because an earlier process may have had the same epoch if Redis has lost the table
         // since.
@@ -250,6 +259,8 @@ public final class LocalShards implements ShardHost {
                 shard.copiedNs = clock.monotonicNs();
             }
             long ageMs = (clock.monotonicNs() - shard.copiedNs) / 1_000_000;
+            // Discard the preparation if no start follows. Its age counts from the last successful copy, because the
+            // files may have payloads that were erased since.
             vertx.setTimer(preparedMs(ageMs), timer -> expire(number, epoch, preparation));
         });
     }
@@ -277,6 +288,7 @@ public final class LocalShards implements ShardHost {
 
     /** Stops a server that never started, once its preparation has ended, and removes its directory. */
     private void throwAway(int number, Deployed shard) {
+        // The next server must wait for this clean-up, and also for any stop that was running before it.
         Future<Void> before = stops.getOrDefault(number, Future.succeededFuture());
         ended(
                 number,
@@ -295,6 +307,7 @@ public final class LocalShards implements ShardHost {
         shard.server
                 .claimTier()
                 .compose(claimed -> {
+                    // The tier has accepted the claim. The empty text reports that it has no failure.
                     interim.tierFails("");
                     return shard.equals(shards.get(number))
                             ? prepareAfter(number, shard.epoch)
@@ -359,6 +372,7 @@ public final class LocalShards implements ShardHost {
                     } else if (failure == null) {
                         gaveUpNs.remove(number);
                         serve(number, shard.server);
+                        // Remove the directories of earlier epochs first, because the successor's would go with them.
                         directories.removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
                                 "shard {} is here, epoch {}, after {} ms{}",
@@ -422,11 +436,12 @@ public final class LocalShards implements ShardHost {
         return directories.trouble();
     }
 
-    /** See {@link ShardDirectories#checkDisk}. */
+    /** Checks the disk, and removes unused directories if they are old or the disk is full. Blocks. */
     public void checkDisk() {
         directories.checkDisk();
     }
 
+    /** True if a directory belongs to a server or successor of the shard, or if a stop of that shard is running. */
     private boolean isUsed(int number, Path directory) {
         return Stream.of(successors, shards)
                         .map(servers -> servers.get(number))
@@ -472,6 +487,7 @@ public final class LocalShards implements ShardHost {
                 });
     }
 
+    /** Takes a shard out of service, runs {@code leave} to hand its streams over, and then stops the server. */
     private Future<Void> stop(int number, boolean inOrder, Function<HostedShard, Future<Void>> leave) {
         served.remove(number);
         ServedShard calls = called.remove(number);
@@ -481,7 +497,9 @@ public final class LocalShards implements ShardHost {
         Deployed shard = Objects.requireNonNull(shards.remove(number));
         Future<Void> released = shard.call(leave);
         Future<Void> stopped = released.transform(ended -> shard.call(HostedShard::stop));
-        // No server reuses a directory. Keep it until the shard comes back only if it may have the only copy of events.
+        // No server reuses a directory. After an orderly hand-over whose flush has reached the tier, remove it at once.
+        // Otherwise it may have the only copy of some events, so it stays until the shard comes back, or until it is
+        // too old.
         boolean handedOver = inOrder && shard.flushed;
         ended(
                 number,
@@ -491,12 +509,14 @@ public final class LocalShards implements ShardHost {
                                 : Future.succeededFuture()));
         Deployed successor = successors.get(number);
         if (successor != null && shard.isReplaced) {
-            // The successor must wait for this stop, because it removes the shard's other directories.
+            // The successor must wait for this stop, because its start removes the shard's other directories. It is
+            // discarded if it isn't started in time.
             successor.prepared = successor.prepared.eventually(() -> stopped);
             stopped.onComplete(ended -> vertx.setTimer(preparedMs(0), timer -> dropSuccessor(number, successor)));
         } else {
             dropSuccessor(number, successor);
         }
+        // After an orderly hand-over, the next owner can start as soon as the streams are released.
         return inOrder ? released : stopped;
     }
 

@@ -239,6 +239,7 @@ public final class Node implements ShardMap {
         beating = true;
         changed = false;
         cancelNext.run();
+        // A leaving node without shards sends no line, which removes its line from the table.
         boolean gone = leaving && hosted.isEmpty();
         // Use the latest reading of the clock, even an unconfirmed jump ahead, so that the shards leave before the jump
         // is accepted.
@@ -251,6 +252,7 @@ public final class Node implements ShardMap {
                             heard(done.result(), askedMs);
                         } else {
                             LOG.debug("The cluster's table can't be read", done.cause());
+                            // A leaving node must stop its shards even if Redis is unreachable.
                             if (leaving) {
                                 decide();
                             }
@@ -271,6 +273,7 @@ public final class Node implements ShardMap {
         } else if (changed) {
             beat();
         } else {
+            // calmForMs() is the time since any node's line had news. Just after news, more is likely to follow.
             long calmMs = Math.min(
                     liveness.calmForMs() < BEAT_MS ? BEAT_MS_NEWS : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
             cancelNext = loop.schedule(isMoving() ? BEAT_MS_MOVING : calmMs, this::beat);
@@ -336,13 +339,15 @@ public final class Node implements ShardMap {
      * @param askedMs this node's wall time when the heartbeat was sent
      */
     private void heard(Rows rows, long askedMs) {
-        // Redis read its clock between the request and now. The time by which it lies outside that interval is the
-        // skew.
+        // Redis read its clock between the request and now. The time by which its reading lies outside that interval is
+        // the least possible skew. If the request left at 1,000, the response came at 1,020, and Redis says 1,500, the
+        // clocks differ by at least 480 ms.
         fitness.update(host.trouble(), Math.max(askedMs - rows.timeMs(), rows.timeMs() - clock.latestMs()), nowMs());
         liveness.update(rows.nodes(), rows.removed(), nowMs());
         owners.applyTable(rows);
         restoreRows(rows);
         decide();
+        // Try the ports of silent nodes. A refused connection shows sooner that a node is dead, so decide again then.
         probes.ask(this::decide);
         for (String node : liveness.removable()) {
             // A heartbeat without a line removes the node's line.
@@ -355,7 +360,8 @@ public final class Node implements ShardMap {
         hosted.serving().forEach((shard, epoch) -> {
             Owner row = rows.shards().get(shard);
             if ((row == null || row.epoch() < epoch) && isMine(shard)) {
-                // Assigning after the previous epoch writes the row with the current one.
+                // writeOwner() asks for the epoch after the given one. So passing the previous epoch writes the current
+                // one.
                 writeOwner(shard, epoch - 1, id)
                         .onFailure(error -> LOG.debug("The row of shard {} is old", shard, error));
             }
@@ -384,6 +390,7 @@ public final class Node implements ShardMap {
         } else {
             startAssigned();
             raiseEndedEpochs();
+            // A node that leaves its shards to others takes none. It only helps the others to get a new epoch.
             if (yieldsShards()) {
                 raiseForgotten();
             } else {
@@ -410,6 +417,8 @@ public final class Node implements ShardMap {
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
             boolean isFenced = hosted.isFenced(shard);
+            // Redis has gone back to a state from before this interim server's start, so its events are lost without a
+            // trace. Record the suspicion, so that the next owner reports a gap.
             if (isFenced && host.isForgotten(shard)) {
                 suspectedLosses.forgotten(shard, new Owner(epoch, id));
             }
@@ -420,7 +429,8 @@ public final class Node implements ShardMap {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, /* inOrder= */ false, Future::succeededFuture);
             } else if (host.isReplaced(shard) && !leaving && hosted.isSteady()) {
-                // One at a time, because starts wait for each other.
+                // The successor of this interim server is prepared. The stop makes the shard ask for its next epoch,
+                // under which the successor starts. One at a time, because starts wait for each other.
                 hosted.stop(shard, /* inOrder= */ true, Future::succeededFuture);
             }
         });
@@ -467,10 +477,14 @@ public final class Node implements ShardMap {
      */
     private void takeOwnerless() {
         List<Integer> ownerless = owners.ownerless();
+        // Every node deals the shards out in the same way, so they rarely compete for one.
         Map<Integer, String> turns = owners.placement().deal(ownerless);
+        // True once this call has taken a shard that was dealt to another node.
         boolean late = false;
         for (int shard : ownerless) {
-            // Only shards that had an owner must wait. A new shard is empty, so it starts quickly and has lost nothing.
+            // Don't take a shard that had an owner while too many starts are running. Also wait until the older nodes
+            // have reported, because one of them may suspect a loss in that shard, which the start must know of. A
+            // shard that never had an owner (epoch 0) is empty, so it starts quickly and has lost nothing.
             if (owners.of(shard).epoch() > 0
                     && (hosted.starting() + taking.size() >= STARTS_MAX || !liveness.haveAllReported())) {
                 continue;
@@ -487,8 +501,12 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Assigns the next epoch to nodes that serve a shard under a lower epoch than this node knows, because Redis has
-     * lost the table. This node takes no shards itself, so it would otherwise wait for an owner for ever.
+     * Gives the next epoch to a node that serves a shard under a lower epoch than this node knows.
+     *
+     * <p>This happens after Redis has lost the table. Suppose that this node remembers epoch 7, whose owner is dead,
+     * and a new node has started the shard under epoch 1. The highest epoch wins, so the shard looks ownerless here.
+     * Usually this node would then take it, but an unfit or drained node takes no shards, and would wait for ever. So
+     * it assigns epoch 8 to the node that serves the shard.
      */
     private void raiseForgotten() {
         for (int shard : owners.ownerless()) {
@@ -548,11 +566,15 @@ public final class Node implements ShardMap {
      * shard is moving. So each shard is unavailable only briefly.
      */
     private void moveOneShard() {
+        // The offer is made anew in each decision, so it ends as soon as its conditions no longer hold.
         NodeLine.Offer before = offer;
         offer = null;
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
-        // With no target or no time left, give up all shards at once. Otherwise move one, once the cluster is calm.
+        // A leaving node with no target or no time left gives up all shards at once. flush() starts a shard's last
+        // upload, and returns true in a later decision, once that has ended.
+        // Otherwise move one shard, but only while no server starts or stops here or at the target, and all shards are
+        // served.
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
             hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
         } else if (target != null
@@ -562,6 +584,8 @@ public final class Node implements ShardMap {
                 && owners.areServed()) {
             int shard = hosted.serving().firstKey();
             NodeLine line = liveness.line(target);
+            // Hand over if the target's line says that it has prepared this shard for the next epoch. Otherwise offer
+            // the shard, once it is flushed. An offer that stands needs no new flush.
             if (line != null
                     && line.prepared().getOrDefault(shard, 0L)
                             == owners.of(shard).epoch() + 1) {
@@ -595,12 +619,15 @@ public final class Node implements ShardMap {
         failedStart = hosted.failure();
     }
 
-    /** See {@link ShardLifecycles#failure}. */
+    /** The reason why the last start of a shard failed, while that still matters; otherwise empty. */
     String failedStart() {
         return failedStart;
     }
 
-    /** See {@link ClusterSnapshot#requireFormat}. */
+    /**
+     * Checks that the cluster may begin to store a format: all living nodes read it, and they serve all shards.
+     * Otherwise throws a {@code Problem} that names the obstacle.
+     */
     public void requireFormat(int format) {
         snapshot.requireFormat(format);
     }
@@ -628,6 +655,7 @@ public final class Node implements ShardMap {
         return snapshot.isDead(url);
     }
 
+    /** Reports that a request has found this node's view of the owners outdated. Reads the table again at once. */
     @Override
     public void outdated() {
         loop.post(this::beat);

@@ -152,6 +152,7 @@ public final class NodeAdmin implements ClusterAdmin {
     public Future<Void> drain(String name, boolean drains, Peers peers) {
         return gather(peers).compose(status -> {
             NodeStatus found = status.find(name);
+            // Only a new drain needs other nodes that can take the shards. Repeating or ending one just needs contact.
             boolean begins = drains && found.line().phase() != NodeLine.Phase.DRAINING;
             String refusal = begins ? status.whyNoDrain(found) : ClusterStatus.whyUnreachable(found);
             if (!refusal.isEmpty()) {

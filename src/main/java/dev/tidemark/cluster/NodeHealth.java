@@ -71,6 +71,7 @@ public final class NodeHealth implements Health {
         });
         Map<String, Check> worst = new LinkedHashMap<>();
         byName.forEach((name, checks) -> worst.put(name, worst(checks)));
+        // A node without shards still shows these checks.
         for (String name : List.of("redis", "fold", "disk", "keepers")) {
             worst.putIfAbsent(name, new Check(name, Status.OK, "", cluster.sinceMs()));
         }

@@ -92,6 +92,7 @@ record NodeLine(
     record Offer(int shard, String target) {}
 
     static NodeLine of(String text) {
+        // The groups of the pattern are in the order of the record's components. An offer takes two, 6 and 7.
         Matcher parts = TEXT.matcher(text);
         return parts.matches()
                 ? new NodeLine(
@@ -173,6 +174,7 @@ record NodeLine(
      * @param isServed true if any node serves the shard
      */
     String awaited(int shard, boolean isServed) {
+        // If another node serves the shard, this node's wait holds nothing up.
         if (!waiting.containsKey(shard) || (isServed && !serving.containsKey(shard))) {
             return "";
         }

@@ -66,11 +66,17 @@ final class NodeLiveness {
         this.deadAfterMs = deadAfterMs;
     }
 
-    /** A line, and what is known of its node since it was written. */
+    /**
+     * A line, and what is known of its node since it was written. Each new line gets a new object, which takes over
+     * only some fields from the one before. So the refusals and {@link #missing} are forgotten with each heartbeat.
+     */
     private final class Seen {
         private final String text;
         private final NodeLine line;
+
+        /** The watched time at which this line was first seen. The node's silence counts from here. */
         private final long sinceMs;
+
         /** The time of the node's first line. */
         private final long firstMs;
         /** True if the line has changed at least once, which shows that the node was alive. */
@@ -79,7 +85,8 @@ final class NodeLiveness {
         private final boolean old;
 
         /**
-         * For a node that joined before this one, the number of further lines until it has reported all that it knows.
+         * The number of further lines until the node has reported all that it knows. It starts above 0 only for the
+         * nodes that were in the table when this one joined.
          */
         private final int linesToWait;
 
@@ -91,6 +98,7 @@ final class NodeLiveness {
         /** The time of the first refused connection since this line; {@link Long#MAX_VALUE} if there was none. */
         private long refusedMs = Long.MAX_VALUE;
 
+        /** True if a second connection was refused, at least {@link #APART_MS} after the first. */
         private boolean refusedTwice;
 
         // For a dead node of an older version: the time of the last probe, the time of the last accepted connection,
@@ -105,7 +113,8 @@ final class NodeLiveness {
             sinceMs = watchedMs;
             firstMs = before == null ? watchedMs : before.firstMs;
             hasChanged = before != null;
-            // An ordinary failover may cost one heartbeat, because heartbeats don't wait for a replica.
+            // The heartbeat's number has gone back, so Redis has older data. A step back by one is tolerated: an
+            // ordinary failover may cost one heartbeat, because heartbeats don't wait for a replica.
             old = before != null && NodeLine.beat(text) < NodeLine.beat(before.text) - 1;
             linesToWait = before == null ? (joined ? 0 : LINES_TO_REPORT) : Math.max(0, before.linesToWait - 1);
             pauses = before == null ? new Pauses(deadAfterMs) : before.pauses;
@@ -128,6 +137,7 @@ final class NodeLiveness {
         lines.forEach((node, text) -> {
             Seen before = nodes.get(node);
             if (before == null || !before.text.equals(text)) {
+                // Usually only the heartbeat's number has changed. Then reuse the parsed line, and count no news.
                 NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
                 newsMs = same == null ? watchedMs : newsMs;
                 Seen seen = new Seen(text, same == null ? NodeLine.of(text) : same, before);
@@ -135,17 +145,19 @@ final class NodeLiveness {
                 nodes.put(node, seen);
             }
         });
-        // Forget nodes that left in order before a line that accepts no shards was seen here: they had no shards, or
-        // this node was
-        // paused.
+        // A node that leaves in order first writes a line that accepts no shards, and then removes it. This node may
+        // miss that line: the other one had no shards and left at once, or this node was paused. Its last known line
+        // then still accepts shards, and the check below would mistake its absence for an older Redis. The table lists
+        // the lines that were removed on purpose, so forget such a node here.
         nodes.entrySet()
                 .removeIf(node -> removed.contains(node.getKey())
                         && !lines.containsKey(node.getKey())
                         && node.getValue().line.accepting());
         nodes.forEach((node, seen) -> {
-            // A vanished line shows that Redis has gone back, with two exceptions. Older versions don't list the lines
-            // that they remove: their own closed one, and those of long dead nodes, which this node may never have seen
-            // change.
+            // A line that vanishes shows that Redis has gone back to older data. But nodes of older versions remove
+            // lines without listing them, in two cases that must not count.
+            // They remove their own line when they leave; that line accepts no shards. And they remove the lines of
+            // long dead nodes; such a node is dead here too, or was never seen to change.
             if (!lines.containsKey(node)
                     && seen.hasChanged
                     && !seen.missing
@@ -155,6 +167,7 @@ final class NodeLiveness {
                 wentBackMs = watchedMs;
             }
         });
+        // Forget dead nodes whose lines are gone.
         nodes.keySet().removeIf(node -> !lines.containsKey(node) && isDead(node));
         joined = true;
         listed = lines.keySet();
@@ -194,6 +207,8 @@ final class NodeLiveness {
     /** True if the node counts as dead. That includes a node without a line. */
     boolean isDead(String node) {
         Seen seen = nodes.get(node);
+        // A node is dead after a silence that outlasts both the limit here, which is longer for a slow node, and the
+        // leases of its shards, which its line names. A closed port shortens the wait, because the process has ended.
         return !node.equals(me)
                 && (seen == null
                         || silentMs(seen) >= Math.max(seen.pauses.silenceMsMax(watchedMs), seen.line.silenceMs())
@@ -232,6 +247,8 @@ final class NodeLiveness {
     /** True if Redis has lost or rolled back lines, and the node wasn't seen alive at least {@code ms} after that. */
     boolean wentBackWithin(String node, long ms) {
         Seen seen = nodes.get(node);
+        // The time from Redis's going back to the node's last line. It is negative if that line came first, so a node
+        // that has been silent since before then always counts.
         return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
     }
 
@@ -289,6 +306,7 @@ final class NodeLiveness {
     void refused(String node, long nowMs) {
         Seen seen = nodes.get(node);
         if (seen != null) {
+            // At the first refusal, refusedMs is MAX_VALUE, so the difference is negative.
             seen.refusedTwice |= nowMs - seen.refusedMs >= APART_MS;
             seen.refusedMs = Math.min(seen.refusedMs, nowMs);
         }
@@ -344,6 +362,7 @@ final class NodeLiveness {
 
     /** Lists the nodes that have been dead for so long that their lines can be removed. */
     List<String> removable() {
+        // A sleeper whose port has accepted a connection lately keeps its line, because it may still wake up.
         return nodes.entrySet().stream()
                 .filter(node -> isDead(node.getKey()) && silentMs(node.getValue()) >= REMOVED_MS)
                 .filter(node -> watchedMs - node.getValue().acceptedMs >= REMOVED_MS)

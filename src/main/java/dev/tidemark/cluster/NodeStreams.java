@@ -215,7 +215,9 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
         return anywhere.await(name, after, waitMs).andThen(ended -> waits.decrementAndGet());
     }
 
-    /** See {@link dev.tidemark.read.ManyStreamPorts#hasRoomToFollow}. */
+    /**
+     * False while so many waits and relays are running that more would crowd appends out of the links between nodes.
+     */
     public boolean hasRoomToFollow() {
         return waits.get() + relays.count() < LinkedShards.POLLS_MAX;
     }

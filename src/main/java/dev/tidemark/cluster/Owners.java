@@ -57,6 +57,8 @@ final class Owners {
 
     /** Applies the whole table. Pass the table to {@link NodeLiveness#update} first. */
     void applyTable(Rows rows) {
+        // First the lines: a node that serves a higher epoch than the known one is the owner, even if Redis has lost
+        // that row. Then the rows, which count unless they are older.
         for (String node : liveness.names()) {
             NodeLine line = liveness.line(node);
             if (line != null) {
@@ -85,6 +87,7 @@ final class Owners {
         if (line != null && line.lists(index, shard.owner.epoch())) {
             shard.listedMs = nowMs;
         }
+        // A living owner may fail to start its shard, or be stuck. Its line then stops listing the shard.
         boolean ownerless = liveness.isDead(shard.owner.node())
                 || nowMs - shard.listedMs > QUIET_MS + liveness.graceMs(shard.owner.node());
         if (!ownerless) {

@@ -62,7 +62,7 @@ final class ShardDirectories {
                 directory -> DiskWatch.Space.of(machine.disk(), directory));
     }
 
-    /** See {@link ShardHost#trouble}. */
+    /** The reason why shards can't work well on this disk, such as a lack of space; empty if there is none. */
     String trouble() {
         return disk.failure();
     }
@@ -89,7 +89,9 @@ final class ShardDirectories {
         }
         long keptNs = keptMs() * 1_000_000;
         long nowNs = clock.monotonicNs();
+        // Search eight times within keptMs(), so that a directory overstays by little.
         searchAtNs = nowNs + keptNs / 8;
+        // Rebuild the map, so that it forgets directories that are gone or used again.
         Map<Path, Long> old = Map.copyOf(unusedSinceNs);
         unusedSinceNs.clear();
         for (int number = 0; number < count; number++) {

@@ -82,7 +82,10 @@ public interface ShardHost {
         return false;
     }
 
-    /** True if the last start of a shard has failed because the shard has left this node's primary of Redis. */
+    /**
+     * True if the last start of a shard has failed because this node's primary of Redis is outdated: the tier shows
+     * that an owner of the shard has moved on to another primary.
+     */
     default boolean hasLeftPrimary(int shard) {
         return false;
     }

@@ -18,6 +18,11 @@ import org.slf4j.LoggerFactory;
  * The life cycles of the shards on this node. The running instance of a shard is called its <i>server</i>. A server
  * isn't stopped while it starts, and isn't started while it stops. No epoch is started twice, so a new server never
  * looks like its predecessor. Owned by the node's event loop.
+ *
+ * <p>A failed start has two effects. The node is <i>closed</i> for a while, which means that it accepts no shards
+ * ({@link #failedMs}, {@link #closedMs}). And the shard <i>pauses</i> before it asks for its next epoch
+ * ({@link #pausing}). That pause is short and fixed, unless this node's primary of Redis is outdated. It then doubles
+ * with each failure ({@link #backoffMs}), and the node stays closed for as long.
  */
 final class ShardLifecycles {
     private static final Logger LOG = LoggerFactory.getLogger(ShardLifecycles.class);
@@ -43,8 +48,13 @@ final class ShardLifecycles {
     private final ShardHost host;
     private final EventLoop loop;
     private final Clock clock;
+
+    /** Called after each change of a server's stage, and when a flush or a preparation has ended. */
     private final Runnable onChange;
+
+    /** Called when a stop begins, before the server is told to stop. */
     private final Runnable onStop;
+
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
 
     /** The last epoch that was started here, for each shard. */
@@ -56,9 +66,12 @@ final class ShardLifecycles {
      */
     private final Map<Integer, Long> flushedMs = new HashMap<>();
 
+    /** The offered shards whose preparation is running, or has failed and must not be repeated yet. */
     private final Set<Integer> preparing = new HashSet<>();
 
+    /** The offered shards that are ready to start here, with their next epochs. The node's line lists them. */
     private final SortedMap<Integer, Long> prepared = new TreeMap<>();
+
     /** The last epoch that was prepared for each shard, also after its offer has ended. */
     private final Map<Integer, Long> preparedEpochs = new HashMap<>();
     /** Shards in the pause after a failed start. */
@@ -73,6 +86,7 @@ final class ShardLifecycles {
     /** The current time after a failed start in which the node accepts no shards. */
     private long closedMs = CLOSED_MS_MIN;
 
+    /** The time of the last failed start. */
     private long failedMs = Long.MIN_VALUE / 2;
 
     ShardLifecycles(ShardHost host, EventLoop loop, Clock clock, Runnable onChange, Runnable onStop) {
@@ -122,7 +136,9 @@ final class ShardLifecycles {
                 .count();
     }
 
-    /** See {@link ShardHost#waitsForTier}; each shard with the epoch of its last start here. */
+    /**
+     * The shards that wait for the tier, or whose start has just failed for that reason, with their last epochs here.
+     */
     SortedMap<Integer, Long> waiting() {
         SortedMap<Integer, Long> waiting = new TreeMap<>(startedEpochs);
         waiting.keySet().removeIf(shard -> !host.waitsForTier(shard));
@@ -163,6 +179,8 @@ final class ShardLifecycles {
 
     /** Shards that start or stop, with their epochs, unless they are stuck. */
     SortedMap<Integer, Long> changing() {
+        // First restart the timer of each start that has made progress. A stuck shard is left out of the node's line,
+        // so that the other nodes take it over.
         shards.replaceAll((shard, hosted) -> hosted.stage == Stage.STARTING && host.progress(shard) != hosted.progress
                 ? new Hosted(hosted.epoch, hosted.stage, host.progress(shard), nowMs())
                 : hosted);
@@ -181,6 +199,7 @@ final class ShardLifecycles {
      */
     boolean flush(int shard) {
         Long endedMs = flushedMs.get(shard);
+        // MAX_VALUE, for a running flush, also counts as recent here, so no second one starts.
         if (endedMs != null && endedMs > nowMs() - FLUSHED_MS) {
             return endedMs != Long.MAX_VALUE;
         }
@@ -233,7 +252,7 @@ final class ShardLifecycles {
         return !has(shard) && !canStart(shard, epoch) && !pausing.contains(shard);
     }
 
-    /** See {@link ShardHost#isFenced}. */
+    /** True if another server has taken Redis or the tier from a served shard for good. */
     boolean isFenced(int shard) {
         return host.isFenced(shard);
     }
@@ -249,6 +268,7 @@ final class ShardLifecycles {
                         enter(shard, epoch, Stage.SERVING);
                         closedMs = CLOSED_MS_MIN;
                         backoffMs.remove(shard);
+                        // Keep the text of another shard's failed start while that keeps the node closed.
                         failure = failedLately() ? failure : "";
                     } else {
                         LOG.warn(
@@ -267,6 +287,7 @@ final class ShardLifecycles {
     private void failed(int shard, long epoch) {
         shards.remove(shard);
         failedMs = nowMs();
+        // This start was prepared for a hand-over, so it has taken the shard from a node that served it well.
         if (preparedEpochs.remove(shard, epoch)) {
             closedMs = Math.min(CLOSED_MS_MAX, 2 * closedMs);
         }
@@ -288,7 +309,7 @@ final class ShardLifecycles {
         stop(shard, () -> host.stop(shard, inOrder), next);
     }
 
-    /** See {@link ShardHost#stopLast}. */
+    /** Stops the server of a shard that no other node takes. {@code spentMs} of the shutdown's time are used up. */
     void stopLast(int shard, long spentMs) {
         stop(shard, () -> host.stopLast(shard, spentMs), Future::succeededFuture);
     }

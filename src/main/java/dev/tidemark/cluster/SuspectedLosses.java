@@ -37,8 +37,11 @@ final class SuspectedLosses {
     void update() {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
-            // A living owner that serves the shard ends the suspicion. An owner that fell silent about when Redis went
-            // back to older data raises it.
+            // An owner with current heartbeats that serves the shard ends the suspicion. The exception is an interim
+            // owner that Redis has forgotten: its own events are the lost ones.
+            // The second branch raises a suspicion. The owner is silent, and wasn't seen alive long enough after Redis
+            // went back to have recorded what Redis lacks. A node whose first line has just appeared gets time to show
+            // that it is alive.
             if (liveness.hasFreshHeartbeat(owner.node())) {
                 if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     suspected.remove(shard);
@@ -46,8 +49,9 @@ final class SuspectedLosses {
             } else if (owner.epoch() > 0
                     && !liveness.isNew(owner.node())
                     && liveness.wentBackWithin(owner.node(), MARKED_MS)) {
-                // On an empty Redis, a new node starts with epoch 1. It never counts as the owner here, so check for it
-                // separately.
+                // If Redis came back empty, a new node may have started the shard under epoch 1. This node remembers a
+                // higher epoch, so the new node never counts as the owner here. The shard is served again all the same,
+                // which ends the suspicion.
                 if (liveness.newcomerServes(shard)) {
                     suspected.remove(shard);
                 } else {

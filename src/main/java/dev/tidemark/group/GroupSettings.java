@@ -91,6 +91,8 @@ public record GroupSettings(
      * @throws Problem bad request naming the setting and what is allowed
      */
     public GroupSettings with(Map<String, @Nullable Object> changes) {
+        // Start from the present settings. written() leaves out the newer ones while they are unset, so add their
+        // names, because this map is also the list of allowed names.
         Map<String, @Nullable Object> all = written();
         all.put(KeyPath.SETTING, orderKey);
         all.putIfAbsent("max_waiting", null);
@@ -106,6 +108,7 @@ public record GroupSettings(
                         "unknown setting '" + Problem.quote(key) + "'; allowed are after, "
                                 + String.join(", ", all.keySet()));
             }
+            // Null restores a default. For these two settings, "none" does too.
             boolean unsets = NONE.equals(value) && (key.equals("delay") || key.equals("max_waiting"));
             all.put(key, value == null || unsets ? defaults.get(key) : value);
         });

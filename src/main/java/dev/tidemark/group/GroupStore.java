@@ -15,7 +15,7 @@ public interface GroupStore {
         return Future.succeededFuture();
     }
 
-    /** See {@link dev.tidemark.stream.Streams#ownershipRefusal}. */
+    /** The error for a call while the shard may have another owner; null if this node certainly owns it. */
     default @Nullable Problem doubtOfOwner() {
         return null;
     }

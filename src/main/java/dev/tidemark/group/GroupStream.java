@@ -39,7 +39,7 @@ public interface GroupStream {
         return 1;
     }
 
-    /** See {@link dev.tidemark.stream.LiveStream#erasures}. */
+    /** A number that changes with each erasure in the stream, so that buffered events can be dropped then. */
     default long erasures() {
         return 0;
     }

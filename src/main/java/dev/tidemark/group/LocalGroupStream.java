@@ -63,6 +63,7 @@ public final class LocalGroupStream implements GroupStream {
         return stream.open();
     }
 
+    /** Returns a number that changes with each erasure in the stream, and is 0 only if there never was one. */
     @Override
     public long erasures() {
         // The counter starts at 0 in each process. Add 1 if this stream's record, or another member's, may have earlier
@@ -107,6 +108,8 @@ public final class LocalGroupStream implements GroupStream {
 
     @Override
     public Gap extendToLoss(Gap part) {
+        // Look for a known loss that contains this gap and goes on after it. In a spread stream, the snapshot has only
+        // the head's losses, so the gap stays as it is.
         return stream.snapshot().losses().ofAcknowledged().stream()
                 .filter(loss -> stream.membership() == null
                         && loss.contains(part)

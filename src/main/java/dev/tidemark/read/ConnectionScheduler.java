@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Shares one connection fairly among its subscriptions. Subscriptions that wait for room in the connection's buffer
  * write one batch each, in rotation. A subscription also needs a <i>permit</i> to start or to read history. There are
  * only a few permits, so the connection needs no queue of events. Runs on the connection's event loop.
+ *
+ * <p>When a refused subscription may try again, the scheduler calls its {@link Subscription#drained}, and the
+ * subscription repeats its request. A <i>round</i> is one task of the event loop that makes these calls.
  */
 public final class ConnectionScheduler {
     private static final int READS_MAX = 4;
@@ -43,7 +46,9 @@ public final class ConnectionScheduler {
 
     // ---- for subscriptions. A refused one is queued, and Subscription.drained is called when it may try again.
 
+    /** Returns true if the subscription may write a batch now. Otherwise it joins the end of the queue of writers. */
     boolean mayWrite(Subscription one) {
+        // While others wait, only the subscription whose turn it is may write, so that none jumps the queue.
         boolean may = isWritable.getAsBoolean() && (writers.isEmpty() || one.equals(served));
         if (!may) {
             writers.add(one);
@@ -51,6 +56,7 @@ public final class ConnectionScheduler {
         return may;
     }
 
+    /** Reports that a batch was written. This ends the writer's turn, so it must queue up again if others wait. */
     void wrote() {
         served = null;
     }
@@ -64,6 +70,7 @@ public final class ConnectionScheduler {
         return reads.take(one, hasWoken);
     }
 
+    /** Like {@link #toRead}, for the permit to start a subscription. */
     Subscriber.@Nullable ReadPermit toStart(Subscription one, boolean hasWoken) {
         return starts.take(one, hasWoken);
     }
@@ -88,6 +95,8 @@ public final class ConnectionScheduler {
         isRoundDue = false;
         starts.callNext();
         reads.callNext();
+        // Serve at most as many writers as wait now. A writer with more to write queues up again during this loop, and
+        // gets its next turn in the next round.
         for (int left = Math.min(ROUND_MAX, writers.size());
                 left > 0 && !writers.isEmpty() && isWritable.getAsBoolean();
                 left--) {
@@ -111,7 +120,7 @@ public final class ConnectionScheduler {
     /** A fixed number of permits, for reads or for starts, and the subscriptions that wait for one. */
     private final class Permits {
         private final Set<Subscription> waiting = new LinkedHashSet<>();
-        /** The waiting subscriptions that go first. */
+        /** The subscriptions that go first, because they were parked. Each of them is in {@link #waiting} too. */
         private final Set<Subscription> urgent = new LinkedHashSet<>();
 
         private int free;
@@ -141,7 +150,10 @@ public final class ConnectionScheduler {
             urgent.remove(one);
         }
 
+        /** Returns a permit, or queues the subscription and returns null. */
         Subscriber.@Nullable ReadPermit take(Subscription one, boolean isUrgent) {
+            // Refuse if no permit is free, if the connection's buffer is full, or if others wait and it isn't this
+            // subscription's turn.
             if (free == 0 || !isWritable.getAsBoolean() || !(waiting.isEmpty() || one.equals(called))) {
                 waiting.add(one);
                 if (isUrgent) {
@@ -151,6 +163,8 @@ public final class ConnectionScheduler {
             }
             free--;
             called = null;
+            // The permit becomes free exactly once: when its holder returns it, or when it lapses, whichever comes
+            // first.
             Promise<Void> over = Promise.promise();
             Runnable cancel = loop.schedule(LAPSE_MS, over::tryComplete);
             over.future().onComplete(ended -> {
@@ -158,7 +172,8 @@ public final class ConnectionScheduler {
                 free++;
                 drained();
             });
-            // If the permit has lapsed already, its page may still be used as long as the connection has room.
+            // The holder runs this to return the permit, and learns if it may use its page. tryComplete is false if the
+            // permit has lapsed already. The page may then still be used, as long as the connection has room.
             return () -> over.tryComplete() || isWritable.getAsBoolean();
         }
     }

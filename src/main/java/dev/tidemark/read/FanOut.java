@@ -52,7 +52,10 @@ public final class FanOut<M> {
     private int live;
 
     private boolean inRound;
+
+    /** True if a round was to begin while the last one was still running. It is requested again after that one. */
     private boolean anotherRound;
+
     private int nextMember;
 
     /** Time that the current round has spent serving, without the breaks between its tasks. */
@@ -76,6 +79,8 @@ public final class FanOut<M> {
     /** Records that a member has left. Returns true if no member remains. */
     public boolean leave() {
         live--;
+        // Departed members stay in the list until a round ends. A stream without events has no rounds, so clean the
+        // list here once most of it has left. That must not happen during a round, which walks the list by index.
         if (live > 0 && !inRound && members.size() > 2 * live + LEFT_MAX) {
             members.removeIf(work::hasLeft);
         }
@@ -108,6 +113,7 @@ public final class FanOut<M> {
     }
 
     private void round() {
+        // Clear the flag before the work reads the stream, so that a later change requests a new round.
         due.set(false);
         if (inRound) {
             anotherRound = true;

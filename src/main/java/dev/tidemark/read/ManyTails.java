@@ -33,7 +33,9 @@ public final class ManyTails {
      */
     private static final long TICK_MS = 250;
 
+    /** Timer ticks after which a page ends with the entries that it has: 5 seconds. */
     private static final int PAGE_TICKS = 20;
+
     /**
      * Age, in timer ticks, at which a read counts as failed when the page's time is up. A younger read is left to the
      * next page.
@@ -62,7 +64,14 @@ public final class ManyTails {
     private final Lease held;
     private final EventLoop loop;
     private final Promise<List<TailEntry>> result = Promise.promise();
+
+    /**
+     * The entries so far, in the order of the names. So its size is the index of the next name that the page needs.
+     * Each name from there up to {@link #begun} is in {@link #underWay} or in {@link #early}. A name that is in neither
+     * had a tail that didn't fit {@link #SHORT_BYTES}, and waits for its second read.
+     */
     private final List<TailEntry> page = new ArrayList<>();
+
     /** Finished entries that wait for an earlier one, by the index of their name. */
     private final Map<Integer, TailEntry> early = new HashMap<>();
     /** The timer tick at which each running read began, by the index of its name. */
@@ -117,6 +126,7 @@ public final class ManyTails {
         }
     }
 
+    /** Extends the page, and then either completes it or starts more reads. Runs after each result and each tick. */
     private void step() {
         isStepDue = false;
         if (isOver()) {
@@ -142,11 +152,14 @@ public final class ManyTails {
         }
         long free =
                 READS_MAX - underWay.values().stream().filter(this::isRecent).count();
+        // Start first reads while slots are free and the entries so far don't fill a page. If memory is short, start
+        // only the very first read, because a page needs at least one entry.
         while (free-- > 0 && begun < query.names.size() && allBytes < PAGE_BYTES && (hasSpare || begun == 0)) {
             peek(begun++, Math.min(SHORT_BYTES, query.bytesMax));
         }
     }
 
+    /** True if a read that began at this timer tick hasn't yet outlasted a whole interval. */
     private boolean isRecent(int beat) {
         return ticks - beat < 2;
     }
@@ -159,6 +172,8 @@ public final class ManyTails {
             int next = page.size();
             TailEntry entry = early.remove(next);
             if (entry == null) {
+                // The next entry isn't ready. Keep waiting for it, unless the page's time is up and the read has run
+                // for READ_TICKS. While memory is short, a read never counts as overdue.
                 if (!hasSpare || ticks < PAGE_TICKS || ticks - underWay.getOrDefault(next, ticks) < READ_TICKS) {
                     return;
                 }
@@ -186,6 +201,8 @@ public final class ManyTails {
     }
 
     private void found(int number, TailAnswer tail, long bytesMax) {
+        // A first read has the small limit of bytes. If its tail is incomplete and too short, that limit may be the
+        // cause. Drop the result: step() repeats the read with the full limit when the page needs this entry.
         boolean mayBeCut = bytesMax < query.bytesMax && !tail.complete() && Slice.count(tail.events()) < query.n;
         if (isOver() || mayBeCut) {
             underWay.remove(number);

@@ -32,6 +32,11 @@ public final class Parking {
     final long idleMs;
     final EventLoop loop;
     private final ClientMemory memory;
+
+    /**
+     * For each stream and cursor, the callbacks that wake the subscriptions there. Each entry has exactly one running
+     * or queued {@link #poll}, which alone removes the entry.
+     */
     private final Map<ParkedAt, Set<Runnable>> waiting = new HashMap<>();
 
     /** @param idleMs time without an event after which a subscription parks */
@@ -60,6 +65,7 @@ public final class Parking {
         return () -> all.remove(wake);
     }
 
+    /** Waits once on behalf of all subscriptions at a cursor, and then either wakes them or waits again. */
     private void poll(ParkedAt parkedAt) {
         Set<Runnable> all = Objects.requireNonNull(waiting.get(parkedAt));
         if (all.isEmpty()) {
@@ -70,6 +76,7 @@ public final class Parking {
         call.hold(CALL_BYTES);
         reads.await(parkedAt.name, parkedAt.cursor, POLL_MS).otherwise(Quiet.NO).onSuccess(quiet -> {
             call.release();
+            // No seam means that the stream may have something after the cursor, or that the call failed.
             if (quiet.seam() == null) {
                 waiting.remove(parkedAt);
                 List.copyOf(all).forEach(Runnable::run);

@@ -84,7 +84,10 @@ public interface Reads {
      */
     record Glance(Scan scan, long lastOrdinal) {}
 
-    /** See {@link dev.tidemark.stream.Streams#collected}. A node may learn only by a read that a stream is a collection. */
+    /**
+     * Waits until a collection has the events that its sources have acknowledged by now. Returns null unless the stream
+     * is known to be a collection, which a node may learn only by a read.
+     */
     default @Nullable Future<Collected> collected(StreamName name, long waitMs) {
         return null;
     }

@@ -9,7 +9,7 @@ import java.util.List;
  * are final now. Each instance belongs to one subscription.
  */
 public final class SealedNotices {
-    /** Least distance between two notices, as long as some delivered events stay provisional. */
+    /** Least distance between the frontiers of two notices, as long as some delivered events stay provisional. */
     private static final long STEP_MS = 250;
 
     /** The highest event that was provisional when it was delivered. */
@@ -45,6 +45,8 @@ public final class SealedNotices {
      * events at or below the frontier must have been delivered.
      */
     public boolean takeNoticeIfDue(Position frontier) {
+        // A notice is useful only if the subscriber has events that it still takes for provisional, and the frontier
+        // has moved. Send it at once if it makes all of them final. Otherwise send one only for every STEP_MS.
         boolean all = frontier.compareTo(provisionalMax) >= 0;
         boolean enough = all || frontier.ms() - sealedThrough.ms() >= STEP_MS;
         boolean tell = provisionalMax.isAfter(sealedThrough) && frontier.isAfter(sealedThrough) && enough;

@@ -49,14 +49,24 @@ public final class SharedSubscription implements Subscription, Subscriber {
     /** Cleans up the current state: returns its permit, or ends its timer or its wait. */
     private Runnable leave = () -> {};
 
+    /** The request for the next ordinary subscription. Parking replaces it with one that starts at the cursor. */
     private SubscribeRequest request;
+
     private @Nullable Subscription running;
     /** The stream that the last hello named to the subscriber; null before the first hello. */
     private @Nullable StreamId greeted;
 
+    /** The cursor at the last parking, which is reported while no ordinary subscription runs. */
     private Cursor parkedAt = NOWHERE;
+
     private Seam parkedSeam = Seam.UNKNOWN;
+
+    /**
+     * True if the last report to the subscriber was that it has caught up. The ordinary subscription after each wake-up
+     * reports that again, and this flag suppresses the repeat.
+     */
     private boolean isCaughtUp;
+
     private boolean isPaused;
 
     /** @param subscribe starts an ordinary subscription to the stream */
@@ -95,8 +105,10 @@ public final class SharedSubscription implements Subscription, Subscriber {
         };
         String after = Objects.requireNonNullElse(request.after(), SubscriptionStart.LATEST);
         Cursor cursor = Cursor.parseOrNull(after);
-        // A first start at a cursor or at the end may park at once, without waking an idle stream. Any other
-        // subscribes.
+        // A client may subscribe to a thousand idle streams at once, and ordinary subscriptions would wake them all. So
+        // a first start at a cursor or at "latest" only asks if the stream is idle and ends there; 0 means not to wait.
+        // All other starts subscribe at once: those after a wake-up, and those that ask for a tail, or begin at the
+        // earliest event or at an event id.
         if (greeted != null || request.tail() > 0 || (cursor == null && !after.equals(SubscriptionStart.LATEST))) {
             subscribe();
         } else {
@@ -104,6 +116,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
         }
     }
 
+    /** Continues a first start: parks at once if the stream is idle and has nothing new, and otherwise subscribes. */
     private void begin(Quiet quiet) {
         Seam seam = quiet.seam();
         if (state != State.STARTING) {
@@ -113,6 +126,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
             subscribe();
             return;
         }
+        // No ordinary subscription runs, so send its first two messages from here: hello and caughtUp.
         park(new Cursor(seam.generation(), seam.tail()), seam);
         greet(new StreamId(name, seam.generation()), parkedAt, seam);
         caughtUp(parkedAt);
@@ -132,6 +146,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
         greet(stream, cursor, seam);
     }
 
+    /** Passes a hello on, unless it only repeats the last one, as it does after each wake-up. */
     private void greet(StreamId stream, Cursor cursor, Seam seam) {
         if (!stream.equals(greeted)) {
             greeted = stream;
@@ -145,6 +160,9 @@ public final class SharedSubscription implements Subscription, Subscriber {
     /**
      * Checks periodically if the cursor has moved, and parks once it has stood still for the idle time. The cursor is
      * checked instead of the deliveries, because events that a filter leaves out also move it.
+     *
+     * @param seen the cursor at the previous check
+     * @param check the number of the coming check since the cursor last moved, from 1 to {@link #CHECKS}
      */
     private void watch(Cursor seen, int check) {
         leave = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
@@ -152,8 +170,12 @@ public final class SharedSubscription implements Subscription, Subscriber {
                 return;
             }
             boolean isStill = isStillAt(seen);
+            // Schedule the next check in any case, because parking may be refused. The count starts again at 1 when the
+            // cursor has moved, and after each attempt to park.
             watch(cursor(), isStill ? check % CHECKS + 1 : 1);
             if (isStill && check == CHECKS) {
+                // Ask, without a wait, if the stream really ends at the cursor and allows parking. An event may be
+                // delivered before the response comes, so check the cursor again then.
                 parking.reads.await(name, seen, 0).onSuccess(quiet -> {
                     if (quiet.seam() != null && isStillAt(seen)) {
                         park(seen, quiet.seam());
@@ -171,6 +193,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
         enter(State.PARKED);
         parkedAt = at;
         parkedSeam = seam;
+        // After the wake-up, resume at the cursor. -1 asks for no tail.
         request = new SubscribeRequest(at.toString(), -1, request.view(), request.closeOnGap(), request.slow());
         leave = parking.park(name, at, () -> {
             if (state == State.PARKED) {
@@ -226,6 +249,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public @Nullable ReadPermit requestRead() {
+        // A subscription that is still at its parked cursor has just woken up, and goes first.
         return scheduler.toRead(this, cursor().equals(parkedAt));
     }
 

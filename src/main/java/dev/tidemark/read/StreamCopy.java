@@ -70,8 +70,11 @@ public final class StreamCopy {
         return this;
     }
 
+    /** Chooses the source of the bytes, the tier or the local disk, and returns the first piece. */
     private byte[] first() throws IOException {
         boolean isJournal = source.stream().name().isJournal();
+        // Some settings of a stream need a certain stored format. Refuse a client that is too old for it. Formats up to
+        // PIECES, or up to GROUPS for a journal, are accepted from any client.
         int needed = FormatMark.neededFor(copy.record());
         if (needed > Math.max(format, isJournal ? StoredFormat.GROUPS : StoredFormat.PIECES)) {
             // Such a client wouldn't mark the backup with the format, so an older server would misread the events.
@@ -82,6 +85,7 @@ public final class StreamCopy {
                             + "; use the command of the server's version");
         }
         Erasure erasure = source.stream().erasure();
+        // Erased payloads may still be in the files. Copy these events as blanks.
         copy.blank(erasure);
         if (format < StoredFormat.BLOCKS) {
             copy.withoutBlocks();

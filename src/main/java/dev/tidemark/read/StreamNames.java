@@ -22,6 +22,6 @@ public interface StreamNames {
     /** Counts the names that begin with one of these prefixes. */
     Future<Long> count(List<String> prefixes);
 
-    /** See {@link dev.tidemark.stream.Streams#expiresInMs}. */
+    /** Time until a stream expires unless an append comes; {@code Units.NONE} if it never does. */
     Future<Long> expiresInMs(StreamName name);
 }

@@ -134,12 +134,15 @@ public final class StreamReads implements Reads, Audits.Port {
                 n, bytesMax, room -> readWithoutUse(name, source -> peek(counted(source, room), n, view, bytesMax)));
     }
 
+    /** Runs the read of a tail with a lease of memory, which may grow to {@code n} events and one page from storage. */
     private Future<TailAnswer> collectTail(int n, long bytesMax, Function<Lease, Future<TailAnswer>> read) {
         long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TailRead.PAGE_BYTES);
         return memory.collect(MemoryUse.TAILS, mostBytes, read);
     }
 
+    /** Reads a tail. An idle stream stays idle if its archive is enough for that; otherwise the stream is opened. */
     private Future<TailAnswer> peek(StreamSource source, int n, View view, long bytesMax) {
+        // Ask memory to keep the newest n events for a while, for the next read of this tail.
         source.stream().recordReadDepth(n);
         if (!endsInArchive(source.stream(), source.archive())) {
             return ordinaryTail(source, n, view, bytesMax);
@@ -167,6 +170,8 @@ public final class StreamReads implements Reads, Audits.Port {
 
     /** Marks the tail as incomplete if there may be newer events than memory has. */
     private TailAnswer upToDate(LiveStream stream, TailAnswer response) {
+        // The Redis key of an adopted stream may have entries that weren't read yet. A negative number means that their
+        // count is unknown. The tail is then incomplete too, but reports no count.
         long behind = stream.id().generation().isAdopted() ? ports.behind().applyAsLong(stream) : 0;
         return behind == 0 && isUpToDate(stream) ? response : response.incomplete(Math.max(0, behind));
     }
@@ -180,6 +185,7 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private Future<TailAnswer> tail(StreamSource source, int n, View view, long bytesMax) {
+        // With several stripes, MergedTail asks each keeper. A stream that isn't open goes to TailRead, which opens it.
         if (source.stream().stripes() == 1 || !source.snapshot().isOpen()) {
             Future<TailAnswer> read = TailRead.read(source, n, view, bytesMax);
             // A read that is already complete came from memory. Only a tail from storage is worth caching.
@@ -237,6 +243,8 @@ public final class StreamReads implements Reads, Audits.Port {
     public Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
         return readWithoutUse(name, source -> {
             LiveStream stream = source.stream();
+            // Use an ordinary read if the stream is open, or if it is closed and not known to be idle. An idle stream
+            // has all its events in the archive, so the code below reads only that.
             if (source.snapshot().isOpen() || !(wasOpen || stream.isIdle())) {
                 return RangeRead.start(source, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
                         .map(scan -> new Glance(scan, -1));
@@ -258,6 +266,8 @@ public final class StreamReads implements Reads, Audits.Port {
             Position from = after == null
                     ? Position.ZERO
                     : ReadRange.cursor("cursors", after, source.generation()).position();
+            // Count in the archive alone if it has the whole range, which leaves an idle stream idle. The count starts
+            // from NONE, which is zero. The fallback opens the stream.
             return endsInArchive(source.stream())
                             && !Position.max(from, through).isAfter(source.watermark())
                     ? Unread.NONE.and(RangeRead.ofArchive(source, from), through, after == null)
@@ -299,6 +309,8 @@ public final class StreamReads implements Reads, Audits.Port {
     public Future<ReadPage> pageOf(LiveStream stream, PositionRange range, long bytesMax) {
         StreamSource source = source(stream);
         int events = Math.toIntExact(range.limit());
+        // A PositionRange from zero begins at the earliest event, and is silent about events that retention has
+        // removed. This method must report those too, so such a read starts from a cursor at zero instead.
         ReadRequest fromZero = new ReadRequest(
                 source.cursor(Position.ZERO).toString(), null, null, null, events, false, View.SEALED, true);
         Supplier<Future<ReadPage>> opened = () -> (range.after().equals(Position.ZERO) && !range.descending()
@@ -308,7 +320,9 @@ public final class StreamReads implements Reads, Audits.Port {
         if (range.descending() || !endsInArchive(stream)) {
             return opened.get();
         }
-        // Try the archive alone, which leaves the stream idle. Open the stream only if that page may lack something.
+        // Try the archive alone, which leaves the stream idle. Fall back to opening the stream if the page is
+        // incomplete or has a gap. Do so too if the archive turns out to be readable only up to a position before its
+        // watermark, as after a loss of files.
         Position last = source.archive().watermark();
         return source.onWorker(Executors.callable(source.archive()::open))
                 .compose(ready -> RangeRead.ofArchive(source, range.after()).next(events, bytesMax))
@@ -407,6 +421,8 @@ public final class StreamReads implements Reads, Audits.Port {
         EventLoop loop = ports.loops().loop();
         Future<@Nullable LiveStream> found = ports.streams().use(name);
         Supplier<Subscription> begin = () -> subscribe(source(name, found.result()), request, subscriber, loop);
+        // Usually the stream is found at once. Otherwise the caller gets a placeholder, which starts the real
+        // subscription when the look-up has ended.
         if (found.succeeded()) {
             try {
                 return begin.get();
@@ -449,7 +465,7 @@ public final class StreamReads implements Reads, Audits.Port {
                                 seams.of(source))));
     }
 
-    /** See {@link ArchiveReader#eventsThrough}. */
+    /** Counts the events that were ever archived up to {@code event}, which must still exist. */
     public Future<Long> eventsThrough(LiveStream stream, Position event) {
         return source(stream).eventsThrough(event);
     }

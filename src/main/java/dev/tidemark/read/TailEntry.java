@@ -38,6 +38,7 @@ public record TailEntry(
                 found.behind(),
                 found.cursor(),
                 found.seam());
+        // The finish is a stream's last event, so a tail with events shows it. With n = 0, ask the seam.
         Future<Boolean> finished = query.n() > 0
                 ? Future.succeededFuture(Finish.atEnd(tail.events()) != null)
                 : reads.seam(name).map(seam -> seam.isFinishedAt(tail.cursor().position()));
@@ -53,6 +54,7 @@ public record TailEntry(
             return Future.succeededFuture(Unread.NONE);
         }
         StreamName name = tail.stream().name();
+        // Provisional events lie above the cursor's position, but never above its highest arrival floor.
         Position through = tail.cursor().floors().stream().reduce(tail.cursor().position(), Position::max);
         Cursor parsed = Cursor.parseOrNull(cursor);
         if (parsed != null && !parsed.generation().equals(tail.stream().generation())) {

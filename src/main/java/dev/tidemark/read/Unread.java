@@ -42,6 +42,8 @@ public record Unread(int count, boolean complete) {
                     hasNotice |= ReservedType.isNotice(slice.chunk().type(i));
                 }
             }
+            // Any gap makes the count incomplete. The exception is expired events, if the reader named no cursor. A
+            // notice makes the count incomplete too: with it, a collection says that one of its sources lacks events.
             boolean isWhole = page.gaps().stream().allMatch(gap -> fromEarliest && gap.reason() == Gap.Reason.EXPIRED);
             Unread all = new Unread(sum, complete && page.complete() && isWhole && !hasNotice);
             return page.end() || sum >= MAX || !page.complete()

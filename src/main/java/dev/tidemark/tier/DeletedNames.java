@@ -34,12 +34,14 @@ public final class DeletedNames {
         }
         Collection<List<Stored>> records =
                 BackupGeneration.records(TierListing.of(backup, false).objects());
+        // Count the folders of each generation. More than one means that the generation lives on under another name.
         Map<Generation, Integer> folders = new HashMap<>();
         records.forEach(
                 ofOne -> Optional.ofNullable(StreamObjects.owning(ofOne.get(0).name()))
                         .map(StreamObjects::generation)
                         .ifPresent(generation -> folders.merge(generation, 1, Integer::sum)));
         List<StreamRecord> deleted = new ArrayList<>();
+        // Only a stream with several records can be deleted, because a backup keeps the record before the tombstone.
         ParallelRequests.run(
                 backup,
                 records.stream().filter(ofOne -> ofOne.size() > 1).toList(),

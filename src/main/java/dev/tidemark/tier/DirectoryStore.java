@@ -90,6 +90,7 @@ public final class DirectoryStore implements ObjectStore {
                 Files.copy(content, to, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.COPY_ATTRIBUTES);
                 return;
             } catch (NoSuchFileException e) {
+                // Only a day's folder may vanish by itself. Any other missing file or folder is a real error.
                 if (attempt == ATTEMPTS || !isDay(Disk.directoryOf(to)) || !Files.exists(content)) {
                     throw e;
                 }
@@ -103,6 +104,7 @@ public final class DirectoryStore implements ObjectStore {
         try {
             Disk.REAL.forceDirectory(directory);
         } catch (NoSuchFileException e) {
+            // A day's folder may have been removed with its last segment. Then make that removal durable instead.
             if (!isDay(directory)) {
                 throw e;
             }
@@ -136,6 +138,7 @@ public final class DirectoryStore implements ObjectStore {
         try {
             collect(top, prefix, found);
         } catch (NoSuchFileException e) {
+            // A missing top folder just means that no object has this prefix.
             if (!top.toString().equals(e.getFile())) {
                 throw e;
             }
@@ -170,6 +173,7 @@ public final class DirectoryStore implements ObjectStore {
                         found.add(new Stored(name, file.size()));
                     }
                 } catch (NoSuchFileException e) {
+                    // Ignore only a day's folder that was removed during the listing, while its parent is still there.
                     if (!entry.toString().equals(e.getFile()) || !isDay(entry) || !Files.isDirectory(directory)) {
                         throw e;
                     }
@@ -190,6 +194,8 @@ public final class DirectoryStore implements ObjectStore {
         if (isDay(Disk.directoryOf(file))) {
             removeIfEmpty(Disk.directoryOf(file));
         }
+        // A bucket has no empty folders, but a directory does. A deleted stream's last record is deleted last, so
+        // remove the stream's folder with it. The same goes for the folder of a tombstone.
         StreamObjects stream = StreamObjects.isRecord(name) ? StreamObjects.owning(name) : null;
         if (stream != null && hasNoObject(Disk.directoryOf(file))) {
             removeRest(root.resolve(stream.folder()));

@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * {"ends":{"5f0c…":"1790000000123-4","9b21…":"1790000000200-0"},"all":false,"digest":"77d3…"}
  * </pre>
  *
+ * <p>For example, the tier has a stream up to ordinal 100 when the new owner lists it, and Redis has lost 101 to 120.
+ * The new owner numbers its own events from there. If the old owner's segment with 101 to 120 then arrives, it ends
+ * above the stored end, and is ignored.
+ *
  * @param epoch number of that claim; it limits the segments of all earlier ones
  * @param ofAllFolders true if a folder that the listing lacked counts as empty. Otherwise an operator can put a missing folder back
  */
@@ -35,6 +39,7 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
             if (range != null) {
                 ends.merge(key(object, "/log/"), range.through(), Position::max);
             } else if (StreamObjects.isRecord(object.name()) && object.name().contains("/stream/")) {
+                // A stream with a record and without segments ends at zero.
                 ends.putIfAbsent(key(object, "/stream/"), Position.ZERO);
             }
         }
@@ -60,6 +65,7 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
                 }
                 ends.put(entry.getKey(), end);
             }
+            // A claim without the field "all" counts as true.
             return new EndsAfterLoss(epoch, ends, !Boolean.FALSE.equals(claim.getValue("all")));
         } catch (DecodeException damaged) {
             return NONE;
@@ -69,6 +75,8 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
     /** True for a segment of an earlier owner that the listing didn't have. */
     boolean isLate(ObjectStore.Stored object) {
         StreamObjects.Range range = epoch == 0 ? null : rangeOf(object);
+        // Segments without an owner's epoch, and those of this claim's owner or later ones, are never late. For a
+        // stream without a stored end, ofAllFolders decides: ZERO makes all its segments late, and MAX none.
         return range != null
                 && range.epoch() != StreamObjects.EPOCH
                 && range.epoch() < epoch

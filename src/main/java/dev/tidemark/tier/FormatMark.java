@@ -39,6 +39,7 @@ public final class FormatMark {
     /** Like {@link #write(ObjectStore, int, Path)}, for a folder of the store. The folder's name ends with a slash. */
     public static void write(ObjectStore store, String folder, int format, Path scratch) throws IOException {
         String mark = "format-" + format;
+        // One text serves all three places, so it has the fields that an old release expects in each.
         String text = "{\"format\":" + format + ",\"id\":\"" + mark + "\",\"name\":\"" + NEEDS
                 + "\",\"shards\":0,\"redis\":\"" + mark + "\"}\n";
         store.putText(folder + "owner/" + NEEDS + "_" + mark, text, scratch);

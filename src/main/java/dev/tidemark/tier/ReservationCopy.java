@@ -21,6 +21,9 @@ import java.util.stream.Stream;
  *
  * <p>A shard has <i>left</i> a run once its owner has moved from there to another primary.
  *
+ * <p>Each owner stores such copies, because Redis can lose its own in a failover. The next owner compares the two, and
+ * so learns if Redis has gone back in time, and above which time it must begin its ids.
+ *
  * @param claim number of the writer's claim. It comes first, because the copy of an earlier owner may arrive late
  * @param number rises with each reservation. A Redis with a lower one has lost data
  * @param moves 0 unless the copy only announces a new run, and repeats an earlier number
@@ -46,6 +49,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
 
     /** The newest copy in a listing of the claims; {@link #NONE} if there is none. */
     static ReservationCopy newestIn(List<ObjectStore.Stored> listing) {
+        // The listing is sorted by name, so the last match is the newest copy.
         ReservationCopy newest = NONE;
         for (ObjectStore.Stored object : listing) {
             Matcher name = NAME.matcher(object.name());
@@ -80,7 +84,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     /**
      * True if the copy's writer used this run of Redis.
      *
-     * @param run see {@code StoredEnds.runIds}
+     * @param run Redis's run and replication ids, which change at a restart or failover
      */
     public boolean isOn(String run) {
         return exists() && runs.get(0).equals(digest(run));
@@ -91,14 +95,16 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
      * checking the tier.
      */
     public boolean hasLeft(String run) {
+        // Index 0 is the present run. Only the later entries are runs that were left.
         return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
     }
 
     /** The copy that follows this one. */
     public ReservationCopy next(Term term, long ofNumber, long ofMoves, long ofHighMs, String run) {
         String present = digest(run);
-        // A Redis process forgets after an hour that it was promoted, and then reports its first run again. So its
-        // earlier runs don't count as left.
+        // The earlier runs follow the present one in the list, as runs that were left. Leave out those of the same
+        // Redis process. A process forgets after an hour that it was promoted, and then reports its first run again,
+        // which must not look like a run that an owner has left.
         Stream<String> left = runs.stream().filter(other -> !process(other).equals(process(present)));
         return new ReservationCopy(
                 Math.max(claim, term.number()),

@@ -172,6 +172,9 @@ final class S3Store implements ObjectStore {
                 : Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "");
     }
 
+    /**
+     * True if the error may be temporary, so that a later retry can succeed. 501 means "not implemented", which stays.
+     */
     private static boolean mayPass(S3Exception e) {
         int status = e.statusCode();
         return (status >= 500 && status != 501)
@@ -278,6 +281,8 @@ final class S3Store implements ObjectStore {
                 Boolean isHidden = client.deleteObject(
                                 object -> object.bucket(url.bucket()).key(url.prefix() + name))
                         .deleteMarker();
+                // A bucket with versions only hides the object, and says so in its response. Remember that for the
+                // warning in health. The returned value is unused.
                 return Boolean.TRUE.equals(isHidden)
                         ? VERSIONED.add(url.serviceAndBucket())
                         : VERSIONED.remove(url.serviceAndBucket());
@@ -367,6 +372,7 @@ final class S3Store implements ObjectStore {
                 }
             }
 
+            /** Aborts the request if its body hasn't moved for the whole limit. Otherwise schedules the next check. */
             private void check() {
                 long leftNs = silenceNsMax - (clock.monotonicNs() - movedNs);
                 if (ended) {

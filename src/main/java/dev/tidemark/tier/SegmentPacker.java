@@ -75,6 +75,7 @@ public final class SegmentPacker {
         if (ended) {
             return NOTHING;
         }
+        // The first piece is the segment's header together with its first block.
         if (length == 0) {
             ArchiveCopy.Part first = copy.next(BLOCK_BYTES);
             ended = first.count() == 0;
@@ -91,6 +92,9 @@ public final class SegmentPacker {
         return counted(SegmentCodec.block(part.excerpts(), part.blockBytes()));
     }
 
+    /**
+     * Returns the last piece: a block with the producers' checkpoint, if there is one, and then the table of blocks.
+     */
     private byte[] end() {
         ended = true;
         ArchiveCopy.Part producers = copy.producers();

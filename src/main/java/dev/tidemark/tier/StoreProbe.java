@@ -36,6 +36,7 @@ public record StoreProbe(List<String> missing, boolean isUsable) {
             store.putText(name, TEXT, data.resolve("trial.part"));
             return true;
         });
+        // If the put has failed, the listing can't show the object. It then only has to be accepted.
         boolean listed = works(
                 "list (s3:ListBucket)",
                 missing,

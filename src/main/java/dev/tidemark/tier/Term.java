@@ -62,9 +62,14 @@ public record Term(String claim, List<String> heirs) {
         return claims.stream().map(ObjectStore.Stored::name).anyMatch(this::isRival);
     }
 
+    /** True if a claim belongs to another owner that has ended this term. */
     private boolean isRival(String other) {
         String server = serverOf(other);
+        // An ordinary claim counts from this term's own number on, because two owners may choose the same number at
+        // once. The marker of a clean stop counts only with a higher number, because a real claim of the same number
+        // wins over it.
         long least = other.endsWith(TierOwner.STOPPED) ? number() + 1 : number();
+        // Further claims of this term's own server, and those of its heirs, continue the term.
         return TierOwner.epochOf(other) >= least && !server.equals(serverOf(claim)) && !heirs.contains(server);
     }
 
@@ -97,6 +102,8 @@ public record Term(String claim, List<String> heirs) {
      * @param scratch a file that may be written and removed
      */
     public void store(ObjectStore store, UnaryOperator<ReservationCopy> next, Path scratch) throws IOException {
+        // The first listing confirms the term, and finds the newest copy. The second one, after the write, shows that
+        // no successor has listed the tier without seeing the new copy.
         String name = next.apply(confirm(store).copy).name();
         store.putText(name, TierOwner.EMPTY, scratch);
         for (ObjectStore.Stored object : listUnlessOver(store)) {

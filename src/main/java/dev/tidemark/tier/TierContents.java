@@ -49,6 +49,8 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
         Map<String, Stored> lastInFolder = new HashMap<>();
         listing.objects().forEach(object -> lastInFolder.put(StreamObjects.folderOf(object.name()), object));
         List<StoredStream> streams = new ArrayList<>();
+        // Let a Restore choose the streams and segments, as a start would. It writes nothing here. The two functions
+        // say to use the records as they are stored, and that no older events are needed for this listing.
         for (Restore.BackedUpStream stream :
                 new Restore(store, restored -> {}).streams(listing, UnaryOperator.identity(), record -> 0)) {
             StreamObjects names = StreamObjects.of(stream.record().id());

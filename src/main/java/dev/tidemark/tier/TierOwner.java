@@ -68,6 +68,7 @@ public final class TierOwner {
     /** The claims that {@link #newest} has last listed, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
 
+    /** The newest copy of the shard's id reservation in that same listing. */
     private ReservationCopy copy = ReservationCopy.NONE;
 
     /** The segments that the last listing has left out; see {@link EndsAfterLoss}. */
@@ -133,6 +134,8 @@ public final class TierOwner {
      * #newest} first.
      */
     public Position newestUploaded(TierListing listing) {
+        // Find the highest epoch that another server has had. Every segment with a higher epoch was stored by this data
+        // directory. Markers of clean stops don't count, because no segments are stored under them.
         long othersEpoch = claims.stream()
                 .map(ObjectStore.Stored::name)
                 .filter(claim -> !claim.endsWith(STOPPED) && !claim.endsWith("_" + server))
@@ -152,6 +155,7 @@ public final class TierOwner {
         return newest;
     }
 
+    /** True if a segment's ids were assigned by a server, unlike those of an adopted stream or the shared queue. */
     private static boolean hasOurIds(String segment) {
         StreamObjects stream = StreamObjects.owning(segment);
         Generation generation = stream == null ? null : stream.generation();
@@ -188,6 +192,8 @@ public final class TierOwner {
      * number, because that successor never saw them.
      */
     static EndsAfterLoss fixedEnds(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
+        // Go from the newest claim to the oldest. A claim with ends is longer than an ordinary one. Claims of the same
+        // number sort by their shard's epoch, so the successor's comes first here, and sets laterEpoch.
         long laterEpoch = 0;
         for (int i = claims.size() - 1; i >= Math.max(0, claims.size() - CLAIMS_KEPT); i--) {
             ObjectStore.Stored claim = claims.get(i);
@@ -204,10 +210,12 @@ public final class TierOwner {
      * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Call it before any upload. Redis
      * must have confirmed the ownership after {@link #claimAfter}, or this claim could override a successor's.
      *
-     * @param ofAllFolders see {@link EndsAfterLoss}
+     * @param ofAllFolders true if a stream that the listing lacked counts as empty, so that all its segments of
+     *     earlier owners are ignored
      */
     public void storeEnds(boolean ofAllFolders) throws IOException {
         String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders);
+        // Check before, so that no known successor is overridden, and after, to see one that has claimed meanwhile.
         check();
         name = after(name, server);
         store.putText(name, ends, data.resolve("owner.part"));
@@ -346,6 +354,7 @@ public final class TierOwner {
      * start, and never takes the tier back.
      */
     public long begin(String newest) throws IOException {
+        // This server has no claim yet, or its claim isn't the newest any more.
         if (name.isEmpty() || !newest.equals(name)) {
             if (isOfCluster()) {
                 throw lostTo(newest);
@@ -370,6 +379,9 @@ public final class TierOwner {
         if (last.isEmpty() || last.endsWith("_" + server)) {
             return "";
         }
+        // The last owner is another server. If this directory has never owned the tier, it is that server's successor,
+        // and may go on. If it has owned the tier before, it is outdated. The file OWNED still shows that after this
+        // server's own claims were removed as too old.
         Path owned = data.resolve(OWNED);
         boolean wasOurs = real.stream().anyMatch(claim -> claim.name().endsWith("_" + server))
                 || (Files.exists(owned) && Files.readString(owned).strip().equals(server));
@@ -410,6 +422,7 @@ public final class TierOwner {
             fenced = true;
             throw lostTo(last);
         }
+        // The newest claim is below this server's own, so the store has lost objects, or isn't the same store.
         claimIsGone = !last.equals(name);
         if (claimIsGone) {
             throw isOfCluster()

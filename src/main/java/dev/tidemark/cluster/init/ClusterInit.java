@@ -91,6 +91,8 @@ public final class ClusterInit {
         mirror.warnOfCollections(contents.streams().stream().map(TierContents.StoredStream::record));
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         StopMark mark = verifiedStopMarker(contents, ends);
+        // The state in which this run leaves the copy. Without a clean stop or --accept-loss, the run only copies ahead
+        // while the server still runs, and a later run finishes.
         State goal = mark != null ? State.WHOLE : options.acceptsLoss() ? State.WITH_GAP : State.COPYING;
 
         InitMarker marker = new InitMarker(
@@ -105,6 +107,8 @@ public final class ClusterInit {
         Map<String, Stored> wanted = wanted(contents);
         boolean hasAll = mirror.run(wanted, marker);
         if (goal != State.COPYING) {
+            // Finish only if the source has stood still: no object has vanished, and its newest claim is the same. The
+            // TierContents is built only to get the name of that claim.
             if (!hasAll
                     || !new TierContents(TierContents.claims(source), List.of())
                             .claim()
@@ -185,6 +189,8 @@ public final class ClusterInit {
      * True if a tier continues the history of a claim: it still has the claim, or has removed it as one of its oldest.
      */
     private static boolean goesOnFrom(String claim, List<Stored> claims) {
+        // A claim's name begins with its number. If the oldest claim that is left has a higher number, this one was
+        // removed for its age. Another claim with the same number shows another history.
         String epoch = claim.substring(0, claim.indexOf('_') + 1);
         String oldest = claims.get(0).name();
         return claims.stream().anyMatch(one -> one.name().equals(claim))

@@ -72,6 +72,7 @@ public final class ClusterRestore {
         mirror.warnOfCollections(records.stream());
         checkDamage();
 
+        // A backup has no claim (""), and no server that must have stayed stopped (trustsStop = true).
         InitMarker marker = new InitMarker(
                 options.source(),
                 "",
@@ -139,6 +140,8 @@ public final class ClusterRestore {
             if (members > 1) {
                 spread.add(stream.record().id());
                 membersMax = Math.max(membersMax, members);
+                // A collection's checkpoints belong to its shards, so they are of use only with the same number of
+                // shards.
                 if (stream.record().fixed().isCollection() && members == options.shards()) {
                     checkpoints.add(stream.record().id().name().checkpoints());
                 }

@@ -107,6 +107,9 @@ public record InitMarker(
             throw new IllegalStateException(
                     "the copy of the single server's tier isn't finished; stop that server, and run " + again);
         }
+        // The single server must not have run since the copy, or the cluster would lack its newer events. Every start
+        // adds a claim, so the source's newest claim must still be the copied one. If the source can't be read or is
+        // empty, only --trust-stop lets the node go on.
         String unseen = "there is nothing";
         try {
             List<ObjectStore.Stored> claims =

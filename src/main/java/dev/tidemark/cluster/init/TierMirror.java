@@ -119,6 +119,7 @@ final class TierMirror {
         List<Map.Entry<String, Stored>> missing = missing(wanted, there);
         ParallelRequests.run(target, missing, one -> one.getValue().bytes() > LARGE_BYTES, this::copy, bytes -> {
             if (bytes >= 0) {
+                // True if this object takes the total past a multiple of PROGRESS_BYTES.
                 boolean passes = (copiedBytes + bytes) / PROGRESS_BYTES > copiedBytes / PROGRESS_BYTES;
                 copied++;
                 copiedBytes += bytes;
@@ -145,6 +146,7 @@ final class TierMirror {
             target.copy(source, object, one.getKey(), file());
             return object.bytes();
         } catch (IOException e) {
+            // The failure is real if the source still lists the object.
             if (source.list(object.name()).contains(object)) {
                 throw e;
             }

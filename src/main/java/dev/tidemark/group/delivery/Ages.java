@@ -40,6 +40,8 @@ record Ages(JournaledGroups journaled, Group group) {
             return sinceMs(first) == 0 ? null : Math.max(0, wallMs() - sinceMs(first));
         }
         long wallMs = wallMs();
+        // Only the first scheduled event can be the oldest of those, because they are sorted by due time. Events that
+        // wait for a postponed one wait on purpose, and an unknown time (0) is left out.
         return Stream.concat(
                         Stream.of(group.held, group.delayed, group.due).flatMap(Set::stream),
                         group.scheduled.stream().limit(1))
@@ -57,7 +59,8 @@ record Ages(JournaledGroups journaled, Group group) {
         if (tracked.dueMs > 0) {
             return tracked.dueMs;
         }
-        // The delay may have been raised since the delivery.
+        // An event is due at its own time plus the group's delay. But the delay may have been raised since the event
+        // was delivered, and a delivered event was due by then at the latest.
         long latestMs =
                 tracked.state.givenMs() == 0 ? Long.MAX_VALUE : Math.max(tracked.id.ms(), tracked.state.givenMs());
         return tracked.id.hasTime()
@@ -70,6 +73,8 @@ record Ages(JournaledGroups journaled, Group group) {
      * as "nothing is left".
      */
     long behindMs(Position next, long dueMs) {
+        // An ordered group that waits for a postponed event waits on purpose too. Otherwise the lower limit is 1 for an
+        // event that has a later due time or a delay, and 0 for an ordinary one.
         return group.awaited() != null
                 ? 1
                 : Math.max(dueMs > next.ms() || group.settings.delayMs() > 0 ? 1 : 0, wallMs() - dueMs);
@@ -84,6 +89,7 @@ record Ages(JournaledGroups journaled, Group group) {
         if (group.settings.delayMs() > 0) {
             group.firstSeen.recordSeen(group, Position.max(next, journaled.source.newest()), wallMs());
         }
+        // Without due_at the time follows from the id. That is also the estimate while memory is short.
         if (path == null || !journaled.ports.memory().hasSpare()) {
             return Future.succeededFuture(group.firstSeen.sinceMs(next) + group.settings.delayMs());
         }
@@ -131,6 +137,8 @@ record Ages(JournaledGroups journaled, Group group) {
                 if (page.end() && page.complete()) {
                     return Future.succeededFuture(dueMs);
                 }
+                // Stop early. Unread events are assumed to be due from their own time on, which is at least reachedMs.
+                // So once dueMs is at or below reachedMs, no later event can lower it.
                 if (!page.complete() || eventsLeft <= 0 || bytesLeft <= 0 || dueMs <= reachedMs) {
                     return Future.succeededFuture(Math.min(dueMs, reachedMs));
                 }

@@ -17,7 +17,16 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Runs one {@link Claim}. The events are read first; then the claim is decided again, from the state of that moment. One event loop. */
+/**
+ * Runs one {@link Claim}, a consumer's request to take over pending events. One event loop.
+ *
+ * <p>A claim has three steps: choose the candidates, read their payloads, and assign them. Other calls may run during
+ * the read, so the last step checks each candidate again, against the state of that moment.
+ *
+ * <p>A <i>blank</i> is an erased event. With {@link Claim#dropsBlanks}, a claim reports blanks as gone, even those that
+ * were delivered too recently to be claimed. Such recently delivered events are called <i>fresh</i> here. Only a read
+ * shows that an event is a blank, so the fresh events are read in an extra step before the others.
+ */
 final class Claims {
 
     /** A claim of any consumer's events checks at most this many for each event that it may return, as in Redis. */
@@ -28,7 +37,7 @@ final class Claims {
     private final PendingActions actions;
     private final Claim claim;
 
-    /** The first pending event that wasn't checked. */
+    /** The first pending event that wasn't checked, where the client's next claim continues; zero if all were. */
     private Position next = Position.ZERO;
 
     /**
@@ -49,6 +58,7 @@ final class Claims {
      * @param handed a lease that counts the events' memory until the caller has them
      */
     Future<Claimed> run(Lease handed) {
+        // Make room for the consumer, or fail. A claim of its own events registers it even if there are none.
         actions.admit(claim.consumer());
         if (claim.kind() == Claim.Kind.OWN) {
             var unused = actions.touchConsumer(claim.consumer());
@@ -113,6 +123,7 @@ final class Claims {
     private List<Position> candidates() {
         List<Position> ids = new ArrayList<>();
         List<TrackedEvent> usedUp = new ArrayList<>();
+        // "room" counts the events that may still be chosen, and "checksLeft" those that may still be looked at.
         int room = isListed() ? Integer.MAX_VALUE : claim.max();
         long checksLeft = claim.kind() == Claim.Kind.ANY ? (long) CHECKS_EACH * claim.max() : Long.MAX_VALUE;
         for (Position id : isListed()
@@ -126,6 +137,7 @@ final class Claims {
             if (!isBlank && !qualifies(id)) {
                 continue;
             }
+            // The event's state, if max_deliveries applies to this claim; otherwise null.
             TrackedEvent limited = isLimited() && !isBlank ? group.pending.get(id) : null;
             // An event that has failed repeatedly is delivered without others, so it is either the claim's only event
             // or ends it.
@@ -176,6 +188,7 @@ final class Claims {
 
     /** Assigns the events that were read and still qualify, and builds the response. */
     private Claimed decide(List<Position> ids, Fetch found, Lease handed) {
+        // With on_gap: stop, a pending event that the stream has lost stops the group, and fails this claim.
         actions.stopAt(found.gone);
         Gap loss = group.stoppingLoss();
         if (loss != null) {
@@ -198,6 +211,7 @@ final class Claims {
                 next = next.equals(Position.ZERO) ? id : Position.min(next, id);
             }
         }
+        // Lost events count as missed and stop being pending, except in a claim of the consumer's own events.
         List<Position> gone = claim.kind() == Claim.Kind.OWN
                 ? found.gone.keySet().stream().filter(this::qualifies).toList()
                 : actions.countMissed(found.gone.keySet());
@@ -224,6 +238,8 @@ final class Claims {
         var unused = actions.touchConsumer(claim.consumer());
         TrackedEvent tracked = group.pending.get(id);
         Long wanted = claim.deliveries();
+        // An event that wasn't pending starts from a count of 1. A count that the claim names replaces the old one.
+        // Otherwise the count rises by one if the claim counts as a delivery, without an overflow.
         long before = tracked == null ? 1 : tracked.state.deliveries();
         long deliveries = wanted != null ? wanted : claim.counts() && before < Long.MAX_VALUE ? before + 1 : before;
         if (tracked == null) {

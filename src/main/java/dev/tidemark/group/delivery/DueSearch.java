@@ -34,10 +34,13 @@ final class DueSearch implements Search {
 
     @Override
     public boolean advance(ReadAhead readAhead, Take take, List<Gap> gaps) {
+        // Scheduled events whose time has come may be enough already, so make them due first.
         actions.makeScheduledDue();
         Step step = new Step(Offer.of(group, take), take);
         if (step.wantsMore() && readAhead.hasNews()) {
+            // Stop before a gap if the group must stop there, or if the take only asks for news (max 0).
             ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
+            // Move the position, and make the passed events scheduled. false: they aren't acknowledged.
             actions.pass(passed, new Change.SetState(DeliveryState.SCHEDULED, step.ids, List.of(), step.times), false);
             actions.makeScheduledDue();
             gaps.addAll(passed.gaps);
@@ -81,18 +84,21 @@ final class DueSearch implements Search {
             }
             Position id = chunk.position(index);
             String value = DueTime.written(path, chunk, index);
+            // These two fields feed the warning about a mistyped path.
             group.keyless += value == null ? 1 : 0;
             group.hasSeenKey |= value != null;
             long dueMs = DueTime.of(value);
             group.suspiciousTimes.check(journaled, id, dueMs);
-            // The event is due already; a negative value would be an error code. It counts as due no earlier than its
-            // own time.
+            // A negative value is an error code, and a value up to now means that the event is due already. Such an
+            // event counts as due since its own time at the earliest, so that an old due time doesn't show as a long
+            // wait. It serves this take, so keep its payload.
             if (dueMs >= 0 && dueMs <= wallMs) {
                 dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
                 dueWanted--;
                 bytesWanted -= chunk.jsonLength(index);
                 eventCache.add(id, new Slice(chunk, index, index + 1));
             }
+            // After a move back, the event may be tracked already, and then needs no new room.
             room -= group.tracks(id) ? 0 : 1;
             ids.add(id);
             times.add(dueMs);

@@ -22,12 +22,14 @@ final class EarlyRemoval {
     static String of(JournaledGroups journaled, Group group, @Nullable Position next) {
         StreamSettings stream = journaled.source.settings();
         long delayMs = group.settings.delayMs();
+        // The age limits remove each event a fixed time after its own, so they matter if a job waits that long.
         for (Setting limit : List.of(Setting.EVENT_MAX_AGE, Setting.ARCHIVE_MAX_AGE)) {
             long ageMs = (Long) stream.value(limit);
             if (ageMs != Units.NONE && (delayMs >= ageMs || outlasts(group, ageMs))) {
                 return warning(limit, stream, "may remove jobs");
             }
         }
+        // The latest known due time: of the last scheduled event, or of the next event under the group's delay.
         long lastDueMs = Math.max(
                 group.scheduled.isEmpty() ? 0 : group.scheduled.last().dueMs,
                 delayMs > 0 && next != null && next.hasTime() ? next.ms() + delayMs : 0);
@@ -50,6 +52,8 @@ final class EarlyRemoval {
         if (group.scheduled.isEmpty()) {
             return false;
         }
+        // Go from the latest due time downwards. No event is older than the first pending one, so the search can stop
+        // once even that one would be young enough.
         long oldestMs = group.pending.firstKey().ms();
         return group.scheduled.descendingSet().stream()
                 .takeWhile(tracked -> tracked.dueMs - oldestMs >= ageMs)

@@ -34,6 +34,8 @@ final class ErasedJobs {
 
     /** True if scheduled events may hold up others, and some of them weren't checked since the last erasure. */
     boolean hasWork() {
+        // The second line asks if scheduled events hold up others, or a round is running anyway. The third asks if
+        // there is something to check: the rest of a round, a new erasure, or events that the last round has missed.
         return !group.scheduled.isEmpty()
                 && (group.keys != null || group.settings.ordered() || reached != null || isFull())
                 && (reached != null || erasures != journaled.source.erasures() || !group.mayBeErased.isEmpty());
@@ -55,6 +57,8 @@ final class ErasedJobs {
         }
         // Begin a round.
         if (reached == null) {
+            // The round checks only events that are scheduled when it gets to them. An event that is held now may be
+            // postponed later. These two fields of the group make PendingActions remember such an event.
             erasures = journaled.source.erasures();
             group.erasureCheckedThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
             group.mayBeErased.clear();

@@ -108,6 +108,7 @@ final class Fetch {
 
     /** Starts a scan just before the lowest wanted id, or ends the fetch. */
     private void seek() {
+        // Stop early only with at least one event, so that the caller always makes progress.
         if (wanted.isEmpty() || (!events.isEmpty() && (bytesLeft <= 0 || !memory.hasSpare()))) {
             done.complete(this);
         } else {
@@ -122,6 +123,7 @@ final class Fetch {
                 .onComplete(page -> read(scan, page), done::fail);
     }
 
+    /** Takes the wanted events from a page, records the wanted ids that the page has passed as gone, and goes on. */
     private void read(Reads.Scan scan, ReadPage page) {
         int before = wanted.size();
         List<Slice> found = new ArrayList<>();
@@ -141,6 +143,8 @@ final class Fetch {
             }
         }
         keep(found);
+        // The page has also passed the ids after its last event, up to its cursor, or all ids if it ends the stream.
+        // That doesn't hold if the limit of bytes has stopped the loop above.
         if (page.complete() && (bytesLeft > 0 || events.isEmpty())) {
             pass(page.bounded() ? Position.MAX : page.cursor().position(), page);
         }
@@ -152,6 +156,7 @@ final class Fetch {
                 loop.postSlice(this::seek);
             }
         } else if (page.end() || !page.complete()) {
+            // No id was decided, and nothing more can be read.
             done.fail(Pages.unreachable(source));
         } else {
             loop.postSlice(() -> next(scan));

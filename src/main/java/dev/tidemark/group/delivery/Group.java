@@ -81,7 +81,11 @@ final class Group {
     @Nullable
     KeyQueues keys;
 
-    /** Number of pending events above the position; counted only with {@link #keys}. */
+    /**
+     * Number of pending events above the position; counted only with {@link #keys}. They exist after a move back, and
+     * can't be delivered before the position reaches them again. So they must not use up the room of the events before
+     * them.
+     */
     private int above;
 
     /** Number of scheduled events above the position; counted only with {@link #keys}. */
@@ -148,7 +152,7 @@ final class Group {
                 + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
     }
 
-    /** Builds the change that sets an event's delivery state, and keeps its key and due time. */
+    /** Builds the change that sets an event's delivery state to any {@link State}, and keeps its key and due time. */
     Change.SetState hold(TrackedEvent tracked, DeliveryState state) {
         return hold(tracked, state, tracked.dueMs);
     }
@@ -181,6 +185,7 @@ final class Group {
                     .orElseThrow()
                     .id;
         }
+        // After a move back, the postponed event may lie above the position. The events before it needn't wait.
         return firstScheduled.isAfter(position) ? null : pending.get(firstScheduled);
     }
 
@@ -197,6 +202,8 @@ final class Group {
         if (tracked.isScheduled() || followsPostponed(tracked)) {
             return false;
         }
+        // With keys, a held event may go to another consumer by a claim. Any other event must have been passed, and
+        // must be the first of its key, with no event of that key held.
         return keys == null
                 || tracked.state.state() == State.HELD
                 || (!tracked.id.isAfter(position) && keys.allows(tracked.key, tracked.id));
@@ -209,6 +216,7 @@ final class Group {
     int roomToPass() {
         // Waiting and scheduled events get room beyond max_pending, unless the process is short of room.
         int extra = isServerCrowded() ? 0 : settings.waitingMax() + scheduled.size() - scheduledAbove;
+        // For example, with max_pending 100, max_waiting 500 and 450 pending events, 150 more may be passed.
         return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
     }
 
@@ -228,9 +236,11 @@ final class Group {
      * then never become due.
      */
     int roomToWake() {
+        // An ordered group has no limit here: later events wait for a postponed one, so it must always become due.
         if (settings.ordered()) {
             return Integer.MAX_VALUE;
         }
+        // Due events above the position can't be delivered yet, so they don't count.
         long offered = above == 0
                 ? due.size()
                 : due.stream()
@@ -278,6 +288,7 @@ final class Group {
      * dead letters of its whole batch.
      */
     boolean goesAlone(TrackedEvent tracked) {
+        // That is the third delivery, or the second if max_deliveries allows no third. The first never goes alone.
         return tracked.state.nextDelivery() >= Math.max(2, Math.min(ALONE_FROM, settings.deliveriesMax()));
     }
 
@@ -314,10 +325,15 @@ final class Group {
     private void setPosition(Change.SetPosition set) {
         Position from = set.from();
         if (from != null && !from.equals(position)) {
+            // For example, the replay is at 100, and the record says "from 150 to 200". Lost records have passed the
+            // events between 100 and 150, and it is unknown which of them are still pending. Remember 100, so that the
+            // group is moved back there after the replay.
             Position safe = Position.min(from, position);
             replayFrom = replayFrom == null ? safe : Position.min(replayFrom, safe);
         }
         if (keys != null) {
+            // The pending events between the old and the new position change sides. A move forward takes them out of
+            // the count of events above the position, and a move back adds them.
             Position to = set.position();
             int step = to.isAfter(position) ? -1 : 1;
             pending.subMap(Position.min(position, to), false, Position.max(position, to), true)
@@ -383,6 +399,7 @@ final class Group {
     }
 
     private static long failureBytes(@Nullable TrackedEvent tracked) {
+        // The estimate for a string: 40 bytes of overhead, and two for each character.
         return tracked == null || tracked.state.failure().isEmpty()
                 ? 0
                 : 40 + 2L * tracked.state.failure().length();
@@ -400,6 +417,7 @@ final class Group {
         if (queue != null) {
             queue.add(tracked);
         }
+        // The set of scheduled events has changed, so the cached lowest id is looked up again.
         firstScheduled = tracked.isScheduled() ? null : firstScheduled;
         if (keys != null) {
             keys.add(tracked);
@@ -417,6 +435,7 @@ final class Group {
             ConsumerState consumerState = holder(tracked.state.consumer());
             consumerState.pending--;
             consumerState.held -= tracked.state.state() == State.HELD ? 1 : 0;
+            // A consumer that holds nothing no longer holds an event that was delivered alone.
             consumerState.holdsAlone &= consumerState.held > 0;
         }
         Set<TrackedEvent> queue = queue(tracked);
@@ -444,6 +463,7 @@ final class Group {
 
     /** Restarts {@code ack_wait} for a held event. */
     void extend(TrackedEvent tracked) {
+        // Adding the event again moves it to the end of the set, which keeps that sorted by the end of ack_wait.
         held.remove(tracked);
         tracked.atMs = ports.nowMs();
         held.add(tracked);

@@ -60,7 +60,7 @@ final class GroupReporter {
      * The first event after a group's position.
      *
      * @param next null if the stream can't be read
-     * @param idleOrdinal see {@link Reads.Glance#lastOrdinal}
+     * @param idleOrdinal the ordinal of an idle stream's newest event; -1 if the stream is awake or it is unknown
      */
     record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
 
@@ -100,6 +100,7 @@ final class GroupReporter {
      */
     private void updateHealth(@Nullable Position next) {
         if (journaled.has(group)) {
+            // Leave out the warning about limits if no event is held back, if the group is full, or if it is paused.
             warn(BlockageWarnings.join(
                     next == null || group.roomToTrack() == 0 || group.settings.paused()
                             ? ""
@@ -138,13 +139,15 @@ final class GroupReporter {
 
     private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
         Pages.First next = ahead.next;
+        // Each of the two is -1 if it is unknown: the first is for an idle stream, and the second for an open one.
         long lastOrdinal = Math.max(ahead.idleOrdinal, journaled.source.lastOrdinal());
         Position finish = journaled.source.finish();
         Position id = nextId(ahead);
         Long behind = null;
         Long behindMs = null;
         if (next != null && lastOrdinal >= 0) {
-            // Count from the next event through the newest, but not the stream's finish, which is never delivered.
+            // Count from the next event through the newest: with the ordinals 8 and 10, that is 3. The stream's finish
+            // is never delivered, so a finished stream has one less.
             behind = id == null ? 0 : Math.max(1, lastOrdinal - next.ordinal() + (finish == null ? 1 : 0));
         }
         if (next != null && (id == null || id.hasTime())) {
@@ -175,6 +178,7 @@ final class GroupReporter {
         if (group.settings.dueAt() == null && group.scheduled.isEmpty()) {
             return null;
         }
+        // Finding the first and the last delivered event may walk over all pending ones, so a list of groups skips it.
         NavigableMap<Position, TrackedEvent> pending = withOthers ? group.pending : new TreeMap<>();
         return new GroupInfo.Scheduled(
                 group.scheduled.size(),
@@ -194,6 +198,7 @@ final class GroupReporter {
             return null;
         }
         NavigableMap<Position, TrackedEvent> pending = withOthers ? group.pending : new TreeMap<>();
+        // Waiting events above the position exist only after a move back.
         long above = group.pending.tailMap(group.position, false).values().stream()
                 .filter(tracked -> tracked.state.state() == State.WAITING)
                 .count();
@@ -223,6 +228,8 @@ final class GroupReporter {
         if (next == null) {
             return "the stream can't be read now";
         }
+        // The next take would meet a gap: the adopted key was recreated, a pending event is lost, or the stream has a
+        // gap before its next event that wasn't reported yet.
         boolean atGap = group.reset
                 || group.stoppingLoss() != null
                 || next.gapsMet().stream().anyMatch(gap -> !group.knownGaps.contains(KnownGap.of(gap)));
@@ -268,6 +275,8 @@ final class GroupReporter {
     private PendingPage.Event event(TrackedEvent tracked, long wallMs) {
         DeliveryState state = tracked.state;
         long dueAtMs = group.dueAtMs(tracked);
+        // The two computed values are the idle time and the time until the event is due. The idle time is 0 for an
+        // event that waits, or that was scheduled and has had no delivery since. The other is -1 for never.
         return new PendingPage.Event(
                 tracked.id,
                 state.state(),

@@ -56,6 +56,8 @@ final class JournaledGroups {
                 log, found, generation, ports, to -> groups.values().forEach(group -> group.writeSnapshot(to)), failed);
         found.records().forEach(record -> record.changes().forEach(change -> apply(record.group(), change)));
         Journal.Snapshot snapshot = found.snapshot();
+        // The replay may show one of two problems. The journal may be of another generation of the stream. Or records
+        // may be lost: the load has met a gap, or a group's positions don't follow each other.
         if (snapshot != null && !snapshot.part().generation().equals(generation)) {
             beginAnew(generation.isAdopted() && snapshot.part().generation().isAdopted());
         } else if (found.lacking() || groups.values().stream().anyMatch(group -> group.replayFrom != null)) {
@@ -72,6 +74,8 @@ final class JournaledGroups {
             apply(old.name, new Change.Drop());
             if (groupsStay) {
                 apply(old.name, new Change.Define(old.settings));
+                // Start at zero, with an unknown ordinal (-1), and with "reset" set, so that the next take reports a
+                // gap. The old pending and dead events are gone with the old key, and count as missed.
                 apply(old.name, new Change.SetPosition(null, Position.ZERO, -1, true));
                 apply(old.name, new Change.Count(old.tally.plus(0, 0, 0, old.trackedCount())));
                 old.consumers.keySet().forEach(consumer -> apply(old.name, new Change.Join(consumer)));
@@ -88,6 +92,8 @@ final class JournaledGroups {
         for (Group group : groups.values()) {
             Position doubted = group.replayFrom;
             if (doubted != null) {
+                // Go back to where the records were last complete. The ordinal there is unknown (-1). Gaps after that
+                // position are reported again.
                 group.apply(new Change.SetPosition(null, Position.min(doubted, group.position), -1, group.reset));
                 group.apply(new Change.SetKnownGaps(List.of()));
             }
@@ -145,6 +151,7 @@ final class JournaledGroups {
                 ? groups.computeIfAbsent(name, first -> new Group(name, ports))
                 : groups.get(name);
         if (group == null) {
+            // The group was deleted, or the record that created it is lost.
             return;
         }
         long before = group.trackedBytes();
@@ -155,6 +162,7 @@ final class JournaledGroups {
             groups.remove(name);
         }
         if (!closed) {
+            // Adjust the two memory leases by the difference that this change has made.
             kept.hold(kept.bytes() + (dropped ? 0 : group.trackedBytes()) - before);
             consumers.hold(consumers.bytes() + (dropped ? 0 : group.consumerBytes) - consumersBefore);
         }

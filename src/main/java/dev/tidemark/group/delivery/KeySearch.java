@@ -39,10 +39,12 @@ final class KeySearch implements Search {
     public boolean advance(ReadAhead readAhead, Take take, List<Gap> gaps) {
         Offer offer = Offer.of(group, take);
         Step step = new Step(offer, take);
+        // The state allows no further event, or the due events already fill the take.
         if (offer.room() == 0 || step.isFull()) {
             return false;
         }
         if (readAhead.hasNews()) {
+            // Stop before a gap if the group must stop there, or if the take only asks for news (max 0).
             ReadAhead.Passed passed = readAhead.takeWhile(step, group.settings.stopsAtGap() || take.max() == 0);
             actions.pass(
                     passed, new Change.SetState(DeliveryState.WAITING, step.ids, step.keys), /* acknowledges= */ false);
@@ -64,7 +66,10 @@ final class KeySearch implements Search {
 
         private int roomToTrack = group.roomToTrack();
         private int roomForKeys = group.roomForKeys();
+
+        /** Number of deliverable events that the take still lacks. The next field is the same in bytes of JSON. */
         private int eventsWanted;
+
         private long bytesWanted;
 
         Step(Offer offer, Take take) {
@@ -87,11 +92,14 @@ final class KeySearch implements Search {
                 return false;
             }
             long key = path.key(chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+            // The event can be delivered now only if it is the first of its key, in this step and among the pending
+            // events. Otherwise it is passed all the same, and waits.
             if (seen.add(key) && queues.allows(key, id)) {
                 eventsWanted--;
                 roomForKeys--;
                 bytesWanted -= chunk.jsonLength(index);
             }
+            // These two fields feed the warning about a mistyped path.
             group.keyless += key == KeyPath.NONE ? 1 : 0;
             group.hasSeenKey |= key != KeyPath.NONE;
             ids.add(id);
@@ -102,12 +110,13 @@ final class KeySearch implements Search {
 
         /** Counts an event against the group's limits. Returns false if the event may not be passed now. */
         private boolean makesRoomFor(Position id) {
+            // After a move back, the event may be pending already. It then needs no new room, and no limit refuses it.
             TrackedEvent again = group.hasPendingAbove() ? group.pending.get(id) : null;
             roomToPass--;
 
             if (again != null) {
-                // After a move back, wait at an event that is still held. If it were passed now, its acknowledgement
-                // would cancel the repeated delivery.
+                // But wait at an event that a consumer still holds. If it were passed now, that consumer's
+                // acknowledgement would remove it, and so cancel the repeated delivery that the move asked for.
                 return again.state.state() != State.HELD;
             }
             roomToTrack -= group.dead.containsKey(id) ? 0 : 1;

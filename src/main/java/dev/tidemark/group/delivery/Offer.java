@@ -43,6 +43,8 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
             if (group.followsPostponed(tracked)) {
                 break;
             }
+            // An event that goes alone is the whole offer if it comes first. Otherwise the offer ends before it. In
+            // both cases, and if the due events fill the take, no new events may follow (room 0).
             boolean alone = group.goesAlone(tracked);
             if (alone && due.isEmpty()) {
                 return oneByOne && held > 0 ? NOTHING : new Offer(List.of(tracked), true, 0);
@@ -60,9 +62,11 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
      * count, so they can't block the earlier events that they wait for.
      */
     private static int room(Group group, Take take) {
+        // An ordered group delivers nothing new while it waits for a postponed event.
         if (group.awaited() != null) {
             return 0;
         }
+        // These events never become pending, so no limit of the group applies.
         if (take.mode() == Take.Mode.NO_ACK) {
             return GroupLimits.EVENTS_MAX;
         }

@@ -108,12 +108,14 @@ final class PendingActions {
             change(hold);
         }
         change(new Change.SetPosition(group.position, position, passed.ordinal, false));
+        // The new position may lie inside a gap. Store such gaps, so that the next read doesn't report them again.
         List<KnownGap> within = KnownGap.above(position, passed.gaps);
         if (!within.isEmpty()) {
             change(new Change.SetKnownGaps(
                     Stream.concat(group.knownGaps.stream(), within.stream()).toList()));
         }
         int acknowledged = acknowledges ? hold.ids().size() : 0;
+        // Everything that was passed is now newly tracked, acknowledged, filtered or missed.
         count(
                 group.trackedCount() - before + acknowledged + passed.filtered + passed.missed,
                 acknowledged,
@@ -143,8 +145,9 @@ final class PendingActions {
         ClientMemory memory = journaled.ports.memory();
         long quota = memory.quota(MemoryUse.CONSUMERS);
         long needed = GroupLimits.consumerBytes(consumer);
-        // If the new consumer would exceed the process's quota, free the excess in this group, but no more than that
-        // consumer needs.
+        // "surplus" is the number of bytes by which the new consumer would exceed the process's quota. A group with few
+        // consumers may go half above the quota. If there is a surplus, this group forgets idle consumers, but only to
+        // free as much as the new one needs. Without one, bytesMax isn't below the present size.
         long surplus = memory.bytes(MemoryUse.CONSUMERS)
                 + needed
                 - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
@@ -321,6 +324,8 @@ final class PendingActions {
      */
     private void makeDueAgain(List<TrackedEvent> events, ToLongFunction<TrackedEvent> delayMs) {
         long wallMs = journaled.ports.clock().wallMs();
+        // In an ordered group, find the longest delay first, and apply it to all held events below. They are then
+        // delivered again together, in their order. -1 means that there is nothing to apply.
         long longestMs = -1;
         for (TrackedEvent tracked : events) {
             if (group.isUsedUp(tracked)) {
@@ -368,6 +373,8 @@ final class PendingActions {
         List<Position> released = new ArrayList<>();
         for (Position id : release.ids()) {
             TrackedEvent tracked = group.pending.get(id);
+            // First take each event from its consumer, and set its delivery count as the release asks. The event stays
+            // held by nobody for a moment, until makeDueAgain() below makes it due or dead.
             if (tracked != null && !tracked.isWaiting() && group.mayDeliver(tracked)) {
                 DeliveryState before = tracked.state;
                 mark(
@@ -380,8 +387,9 @@ final class PendingActions {
                 released.add(id);
             }
         }
-        // Without max_deliveries, a hopeless event can't become dead. It waits for a claim, because takes would deliver
-        // it for ever.
+        // A release with the cause HOPELESS says that no delivery will succeed. With max_deliveries, such an event
+        // becomes dead here. Without, it stays held by nobody and waits for a claim, because takes would deliver it for
+        // ever.
         makeDueAgain(
                 released.stream()
                         .distinct()
@@ -398,6 +406,7 @@ final class PendingActions {
         if (consumerState != null) {
             consumerState.seenMs = journaled.ports.nowMs();
         }
+        // A retry without ids means all dead events, and on request the delayed ones too.
         List<Position> ids = settle.ids() == null
                 ? Stream.concat(
                                 group.dead.values().stream(),
@@ -416,8 +425,9 @@ final class PendingActions {
         String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
         switch (settle.verb()) {
             case ACK -> {
-                // Store the ignored ids too. That write fails if this state is outdated, and a newer owner may have
-                // delivered them.
+                // Store the ignored ids too. This node's state may be outdated, and a newer owner of the shard may have
+                // delivered these events. Without a write, the client would get a success for an acknowledgement that
+                // was dropped. With one, the journal refuses the append, and the call fails.
                 forget(ids);
                 count(0, /* acknowledged= */ found.size(), 0, 0);
             }
@@ -456,6 +466,7 @@ final class PendingActions {
                 : group.held.stream()
                         .filter(tracked -> tracked.isHeldBy(settle.consumer()) && !found.contains(tracked))
                         .toList();
+        // The consumer's other events are due again, and their delivery doesn't count.
         rest.forEach(tracked -> mark(tracked, tracked.state.untried()));
         if (settle.untried()) {
             makeDueUntried(found);
@@ -487,10 +498,13 @@ final class PendingActions {
     private void postpone(Set<TrackedEvent> events, long delayMs) {
         long dueMs = journaled.ports.clock().wallMs() + delayMs;
         events.forEach(tracked -> change(group.hold(tracked, tracked.state.postponed(), dueMs)));
+        // ErasedJobs has checked only the events that were scheduled at the time. These were held then, and may have
+        // been erased before, so they need a check of their own.
         events.stream()
                 .map(tracked -> tracked.id)
                 .filter(id -> !id.isAfter(group.erasureCheckedThrough))
                 .forEach(group.mayBeErased::add);
+        // After a move back, the read-ahead may have buffered these events for delivery.
         group.outdatesFeed |= events.stream().anyMatch(tracked -> tracked.id.isAfter(group.position));
         heldAfter(events).forEach(tracked -> mark(tracked, tracked.state.untried()));
     }
@@ -540,6 +554,7 @@ final class PendingActions {
     }
 
     private static long growingDelayMs(TrackedEvent tracked) {
+        // 1 s after the first delivery, then 2 s, 4 s and so on. The limit of 20 keeps the shift from overflowing.
         long doublings = Math.max(0, Math.min(tracked.state.deliveries() - 1, 20));
         return Math.min(DELAY_MS_LAST, DELAY_MS_FIRST << doublings);
     }

@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * A group's read-ahead buffer: the events and gaps after the group's position, from which takes get new events. One
  * event loop, and one read at a time. A collection's <i>notice</i> is an event that says that one of the copied streams
  * lacks events.
+ *
+ * <p>A read turns each page into <i>items</i>, in stream order: a run of events to deliver, a gap, or a run of events
+ * that the group skips. A take removes items from the front, and the group's position moves to the end of the last one
+ * that was removed. So the buffer always covers the stream from the group's position up to {@link #through}.
  */
 final class ReadAhead {
 
@@ -82,9 +86,10 @@ final class ReadAhead {
 
     private long bytes;
 
-    /** The end of the last item. */
+    /** The end of the last item, where the next scan begins. */
     private Position through;
 
+    /** The ordinal at {@link #through}; -1 if it isn't known, as after a gap. */
     private long ordinal;
 
     /** Gaps that were read, but aren't among the items yet because no event has followed them. */
@@ -96,10 +101,13 @@ final class ReadAhead {
     /** The scan that the next read continues; null if that read begins a new one. */
     private Reads.@Nullable Scan scan;
 
-    /** The {@code ask} with which the current scan began; see {@link #read}. */
+    /** The number of the request to check the end with which the current scan began; see {@link #read}. */
     private long scanEndCheck;
 
-    /** The highest {@code ask} for which a scan has reached the stream's end; see {@link #read}. */
+    /**
+     * The highest such number for which a scan has reached the stream's end. A scan fixes its end when it begins, so it
+     * has then seen every event that existed at the time of that request.
+     */
     long endCheckDone = -1;
 
     ReadAhead(GroupStream source, Group group) {
@@ -112,6 +120,7 @@ final class ReadAhead {
         through = group.position;
         ordinal = group.ordinal;
         if (group.reset) {
+            // The adopted key was recreated. The first take reports that as a gap without events.
             items.add(new Item(null, new Gap(Position.ZERO, Position.ZERO, Gap.Reason.RESET), 0, through, ordinal));
         }
     }
@@ -125,6 +134,7 @@ final class ReadAhead {
         long kept = 0;
         Chunk last = null;
         for (Item item : stretches) {
+            // A slice keeps its whole chunk alive. Count each chunk once for all consecutive items in it.
             if (item.events != null && item.events.chunk() != last) {
                 last = item.events.chunk();
                 kept += last.heapBytes();
@@ -195,14 +205,18 @@ final class ReadAhead {
      */
     Future<Void> read(long ask) {
         Reads.Scan begun = scan;
+        // Clear the scan until this read has succeeded, so that a new one begins after a failure.
         scan = null;
         if (begun == null) {
             scanEndCheck = ask;
+            // The new scan starts at "through", and reports these gaps again.
             unplacedGaps.clear();
         }
         return (begun == null ? source.above(through) : Future.succeededFuture(begun))
                 .compose(reading -> Pages.next(source, reading, PAGE_EVENTS, PAGE_BYTES)
                         .compose(page -> {
+                            // Drop an incomplete page in the middle of a scan. An incomplete last page has valid events
+                            // up to the unreachable part, so it is added before the read fails.
                             if (!page.complete() && !page.end()) {
                                 return Future.failedFuture(Pages.unreachable(source));
                             }
@@ -215,7 +229,10 @@ final class ReadAhead {
                         }));
     }
 
+    /** Turns a page into items, and puts each gap at its position among the events. */
     private void add(ReadPage page) {
+        // Pages report a long loss in parts. Extend each part to the loss's end, which identifies the loss, so that the
+        // group reports it only once.
         for (Gap part : page.gaps()) {
             Gap gap = source.extendToLoss(part);
             KnownGap same = KnownGap.of(gap);
@@ -225,6 +242,7 @@ final class ReadAhead {
         }
         for (Slice slice : page.events()) {
             Slice rest = slice;
+            // Alternate between the gaps that begin before the next event, and the events up to the next gap's start.
             while (!rest.isEmpty()) {
                 addGapsBelow(rest);
                 Slice run = unplacedGaps.isEmpty()
@@ -234,7 +252,9 @@ final class ReadAhead {
                 rest = new Slice(rest.chunk(), run.to(), rest.to());
             }
         }
-        // Add only gaps that the cursor has passed. The next scan reports the others again.
+        // These gaps lie after the stream's last event. Add one only if the read has passed its end. Otherwise events
+        // may still be added inside it, and the position must not jump over them. The next scan reports such a gap
+        // again.
         while (page.end()
                 && page.complete()
                 && !unplacedGaps.isEmpty()
@@ -253,8 +273,9 @@ final class ReadAhead {
         Position below = source.id().generation().lastBelow(next.first());
         while (!unplacedGaps.isEmpty() && unplacedGaps.element().from().isBefore(next.first())) {
             Gap gap = unplacedGaps.remove();
-            // If the gap's size is unknown, the ordinals on both sides show it, provided that they rise with the ids
-            // and that no other gap lies between them.
+            // If the gap's size is unknown, the ordinals on both sides show it: between 10 and 14, three events are
+            // missing. That holds only if the ordinal before the gap is known, if the stream's ordinals rise with its
+            // ids, and if no other gap lies before the same event.
             boolean countable = gap.events() == 0
                     && ordinal >= 0
                     && source.lastOrdinal() >= 0
@@ -269,12 +290,15 @@ final class ReadAhead {
      * report their passed parts.
      */
     private void addGap(Gap gap, long count, Position end) {
+        // The position after this gap: "end", but not above the start of an unplaced gap, and never lower than before.
         Position behind =
                 Position.max(through, unplacedGaps.stream().map(Gap::from).reduce(end, Position::min));
         through = behind;
+        // Forget the gaps that are passed now. Remember this one if the position stays inside it.
         known.removeIf(passed -> !passed.to().isAfter(behind));
         known.addAll(KnownGap.above(behind, List.of(gap)));
         ordinal = -1;
+        // A gap of unknown size counts as one missed event.
         enqueue(new Item(null, gap, Math.max(1, count), through, ordinal));
     }
 
@@ -283,6 +307,7 @@ final class ReadAhead {
         boolean finishes = Finish.is(run.chunk().type(run.to() - 1));
         addData(new Slice(run.chunk(), run.from(), run.to() - (finishes ? 1 : 0)));
         if (finishes) {
+            // The finish doesn't count as filtered either (0).
             skip(new Slice(run.chunk(), run.to() - 1, run.to()), 0);
         }
     }
@@ -290,6 +315,7 @@ final class ReadAhead {
     /** Adds events, and turns those that the filter rejects, and blanks, into skipped sections. */
     private void addData(Slice all) {
         int from = all.from();
+        // Each "kept" is a run of events to deliver. The events between two runs are skipped.
         for (Slice kept :
                 all.isEmpty() ? List.<Slice>of() : sieve == null ? withoutBlanks(all) : sieve.keep(List.of(all))) {
             skip(new Slice(all.chunk(), from, kept.from()), kept.from() - from);
@@ -351,6 +377,7 @@ final class ReadAhead {
      */
     private void addKept(Slice kept) {
         Chunk chunk = kept.chunk();
+        // Cut the events into runs: each notice alone, and the ordinary events between notices together.
         for (int from = kept.from(), to; from < kept.to(); from = to) {
             boolean isNotice = ReservedType.isNotice(chunk.type(from));
             to = from + 1;
@@ -390,6 +417,7 @@ final class ReadAhead {
             events += item.events.count();
             bytes += item.events.jsonBytes();
         }
+        // Join adjacent skipped items, so that a long search without matches needs no memory.
         boolean joins = item.isSkipped() && !items.isEmpty() && items.getLast().isSkipped();
         items.add(
                 joins ? new Item(null, null, items.removeLast().count + item.count, item.through, item.ordinal) : item);
@@ -409,6 +437,7 @@ final class ReadAhead {
                 admit(item);
                 continue;
             }
+            // Only the first events of this run are due. Split it, and put the rest back.
             Chunk chunk = run.chunk();
             int to = run.from();
             while (dueMs(chunk.position(to)) <= wallMs) {
@@ -429,6 +458,7 @@ final class ReadAhead {
             return Long.MAX_VALUE;
         }
         Slice run = notYetDue.element().events;
+        // Gaps and skipped events have no delay of their own.
         return run == null ? 0 : dueMs(run.first());
     }
 
@@ -470,9 +500,12 @@ final class ReadAhead {
         int eventsEnd = events - eventsMax;
         long bytesEnd = bytes - bytesMax;
         Position end = endOfTurn();
+        // In an ordered group, stop once the position has reached a postponed event.
         while (!items.isEmpty() && (passed.position == null || passed.position.isBefore(end))) {
             Item item = items.element();
+            // The limit of bytes never refuses the first event.
             boolean full = events <= eventsEnd || (bytes <= bytesEnd && !passed.events.isEmpty());
+            // Skipped items are removed even if the take is full, so that the position moves past them.
             if (!item.isSkipped() && (full || (item.gap != null && stopsAtGap))) {
                 break;
             }
@@ -493,6 +526,7 @@ final class ReadAhead {
         return passed;
     }
 
+    /** Removes the first events of an item, at least one, until a limit is reached. Puts the rest of the item back. */
     private void takeEvents(Item item, Slice all, int eventsMax, long bytesEnd, Passed passed) {
         Chunk chunk = all.chunk();
         int to = all.from();

@@ -254,10 +254,12 @@ public final class ShardGroups implements Groups {
         loaded.put(stream, load.future());
         unloaded.remove(stream);
         GroupPorts ports = portsOf(stream);
+        // Called if the journal refuses a write. The state in memory may then be ahead of the stored one, so drop it.
         Consumer<Problem> failed = why -> {
             loaded.remove(stream, load.future());
             load.future().result().close(why);
         };
+        // The load keeps consumers only up to twice the process's quota for them, whatever the journal has.
         store.openJournal(source.id())
                 .compose(log -> JournalLoad.read(
                                 log, ports.loop(), 2 * ports.memory().quota(MemoryUse.CONSUMERS))

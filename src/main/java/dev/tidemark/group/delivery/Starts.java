@@ -52,6 +52,7 @@ final class Starts {
 
     private static Future<Found> named(GroupStream source, String after) {
         Generation generation = source.id().generation();
+        // Accept an id in Redis's form, ms-seq, too. A date also has dashes, but doesn't parse as such an id.
         Position ofRedis = after.contains("-") ? Position.parseOrNull(after) : null;
         String id = ofRedis == null ? after : generation.idText(ofRedis);
         if (Cursor.parseOrNull(id) != null || generation.idOrNull(id) != null) {
@@ -72,6 +73,7 @@ final class Starts {
      */
     private static Future<Found> atTime(GroupStream source, long ms) {
         Generation generation = source.id().generation();
+        // No event can be older than this, so the time means the earliest event.
         if (ms <= (generation.isAdopted() ? 0 : EventId.EPOCH_MS)) {
             return find(source, Start.EARLIEST);
         }
@@ -112,6 +114,7 @@ final class Starts {
         long lastOrdinal = source.lastOrdinal();
         return Pages.first(source, source.above(position)).map(next -> {
             List<Gap> passed = passing.apply(next);
+            // Move the start to the end of the gaps that the group skips.
             Position start = passed.stream().map(Gap::to).reduce(position, Position::max);
             Position id = next.id();
             // Events may survive inside a skipped gap. Don't start after the first of them.
@@ -119,6 +122,7 @@ final class Starts {
                 start = Position.max(
                         position, Position.min(start, source.id().generation().lastBelow(id)));
             }
+            // The ordinal at the start: the one before the next event, or the stream's last if no event follows.
             long ordinal = id == null ? lastOrdinal : next.ordinal() - 1;
             // The ordinal is known only if no gap remains between the start and the next event.
             boolean whole = passed.containsAll(next.gaps());

@@ -338,6 +338,8 @@ final class StreamGroups {
         Runnable cancel = journaled.ports.loop().schedule(ARCHIVE_MS, () -> archived.tryFail(late));
         journaled.journal.archived().onComplete(done -> {
             cancel.run();
+            // If the journal has failed, the change may not be stored at all, so report that failure. Otherwise only
+            // the archiving has failed.
             var unused = done.succeeded()
                     ? archived.tryComplete()
                     : archived.tryFail(journaled.journal.stored().failed() ? done.cause() : late);
@@ -359,6 +361,8 @@ final class StreamGroups {
     }
 
     Future<Groups.Settled> settle(GroupId id, Settle settle) {
+        // The first postponement needs a newer stored format, with which the journal must be marked before. Such a call
+        // starts the marking below, and runs again after it. Calls that come meanwhile wait here.
         if (marking != null && !marking.isComplete()) {
             return marking.transform(ended -> settle(id, settle));
         }
@@ -367,6 +371,7 @@ final class StreamGroups {
                 marking = log.markFormat(StoredFormat.WAITING_JOBS);
                 return marking.compose(marked -> settle(id, settle));
             }
+            // A consumer that leaves must not get its own released events back through a waiting take.
             if (settle.rest().leaves()) {
                 parts.takes.end(settle.consumer());
             }
@@ -395,6 +400,7 @@ final class StreamGroups {
             }
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
+                // The ordinal at that position is unknown (-1), and no gaps are known there.
                 move(parts, new Change.SetPosition(null, position, -1, false), List.of());
             }
             return new Claims(journaled, parts.group, parts.actions, claim)

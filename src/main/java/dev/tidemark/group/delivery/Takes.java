@@ -215,6 +215,7 @@ final class Takes {
         if (take.waitMs() > 0 && unfollow == null) {
             unfollow = journaled.source.follow(this::advanced);
         }
+        // Let the next append wake the group again; see advanced().
         isWakePosted.set(false);
         QueuedTake next = new QueuedTake(take.withoutAck(), handed, ++endCheck, reads);
         queued.put(take.ticket(), next);
@@ -237,7 +238,10 @@ final class Takes {
         return next.response.future();
     }
 
-    /** See {@code Groups.withdraw}. */
+    /**
+     * Cancels a take whose response will reach no client. If the take still waits, it ends without events. Its events
+     * are due again, and its gaps go into the next response.
+     */
     void withdraw(String consumer, long ticket) {
         QueuedTake left = queued.remove(ticket);
         if (left != null) {
@@ -383,6 +387,7 @@ final class Takes {
             return read(take, erased::step);
         }
         if (group.outdatesFeed) {
+            // After a move back, an event in the read-ahead was postponed or became due. Read the buffer again.
             group.outdatesFeed = false;
             readAhead = null;
         }
@@ -518,6 +523,7 @@ final class Takes {
         if (unreachable != null) {
             fail(next, unreachable);
         } else {
+            // A filter may have used the whole wait without reaching the stream's end. The response then says "more".
             respond(next, responseBuilder(next), group.settings.filter() != null && next.overdue && isSearching(next));
         }
         return Outcome.ANSWERED;
@@ -609,7 +615,8 @@ final class Takes {
                 var unused = actions.settle(Settle.of(Settle.Verb.ACK, take.consumer(), blanks));
             }
             if (group.settings.stopsAtGap()) {
-                // The due events before a loss are delivered first.
+                // Stop the group only if the very first due event is lost. Due events before a lost one are delivered
+                // first, and a later take then finds the loss at the front.
                 actions.stopAt(found.gone.headMap(offer.due().get(0).id, true));
             } else {
                 actions.countMissed(found.gone.keySet())
@@ -659,13 +666,16 @@ final class Takes {
      */
     private void setAlarm() {
         long nowMs = journaled.ports.nowMs();
+        // Without takes, the timer only releases the buffers. With takes, it fires when an event becomes due.
         long atMs = queued.isEmpty()
                 ? usedMs + IDLE_MS
                 : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
         if (!queued.isEmpty() && readAhead != null && readAhead.hasNotYetDue()) {
+            // The group's delay ends at a wall time. Convert that to monotonic time.
             atMs = Math.min(
                     atMs, nowMs + readAhead.dueMs() - journaled.ports.clock().wallMs());
         }
+        // No take is served during a read, so an earlier timer would only fire again and again.
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
         if (atMs < alarmMs) {
             cancelAlarm.run();

@@ -39,6 +39,7 @@ public final class UnloadedGroups {
 
     void add(StreamName stream, List<GroupInfo> groups) {
         remove(stream);
+        // Metrics and alerts need the status of groups with a backlog or dead letters most, so these get more room.
         boolean isBehind = groups.stream()
                 .anyMatch(group -> group.dead() > 0 || !Long.valueOf(0).equals(group.behindMs()));
         if (statusCount.get() + groups.size() <= (isBehind ? 2 : 1) * STATUSES_MAX) {

@@ -35,6 +35,8 @@ final class WaitingEventCache {
     private Map<Position, Slice> inPages = new LinkedHashMap<>();
 
     private final NavigableMap<Position, Slice> copies = new TreeMap<>();
+
+    /** Heap of the copies, including the removed ones that may still share a chunk with them. */
     private long bytes;
 
     /**
@@ -82,6 +84,7 @@ final class WaitingEventCache {
             // Most copies are of events that no longer wait, because of a claim or an acknowledgement. Drop those.
             List.copyOf(copies.keySet()).stream().filter(id -> !isWaiting(id)).forEach(this::remove);
         }
+        // More than half of the chunks' content is removed events. Copy the rest again, to free that memory.
         if (removedBytes > liveBytes) {
             List<Slice> live = List.copyOf(copies.values());
             dropCopies();
@@ -90,6 +93,7 @@ final class WaitingEventCache {
         if (!inPages.isEmpty()) {
             List<Slice> fresh = Pinned.compact(List.copyOf(inPages.values()));
             inPages = new LinkedHashMap<>();
+            // If there is no room, the events are just dropped, and are read again when they are due.
             if (hasRoom(heap(fresh))) {
                 keep(fresh);
             }

@@ -65,8 +65,13 @@ public final class Journal {
     private final Deque<JournalRecord> unsent = new ArrayDeque<>();
 
     private final Deque<Waiter> waiters = new ArrayDeque<>();
+
+    /** Number of the round that is being written, or was written last. */
     private long round;
+
+    /** True from a change until everything is stored: a call of {@link #write} is queued, or an append is running. */
     private boolean writing;
+
     private boolean snapshotWanted;
     private @Nullable Problem failure;
 
@@ -113,6 +118,8 @@ public final class Journal {
         bytesSince = found.bytesSince();
         prune();
         if (newest != null) {
+            // Declare that this snapshot must stay readable. If the next owner may be unable to read it, write a new
+            // one.
             log.pinSnapshot(newest.first).onSuccess(held -> {
                 if (!held) {
                     snapshot();
@@ -139,6 +146,7 @@ public final class Journal {
             return failure == null ? Future.succeededFuture() : Future.failedFuture(failure);
         }
         Promise<Void> stored = Promise.promise();
+        // Changes that are still collected go into the next round. Otherwise the running round has the last change.
         waiters.add(new Waiter(hasFresh() ? round + 1 : round, stored));
         return stored.future();
     }
@@ -169,6 +177,7 @@ public final class Journal {
         }
     }
 
+    /** Sends the next append: the first records of the current round, or of a new round if that one is sent. */
     private void write() {
         if (failure != null) {
             return;
@@ -199,6 +208,8 @@ public final class Journal {
         if (!replaces) {
             unsent.addAll(changes);
         }
+        // A snapshot is also due if the records since the last one have grown large, or if that one is old. The
+        // absolute value covers a clock that was set back.
         if (replaces
                 || last == null
                 || bytesSince > Math.max(RECORD_BYTES_MIN, 4 * last.bytes)
@@ -207,6 +218,7 @@ public final class Journal {
         }
     }
 
+    /** Builds the records of a snapshot. Even a state without groups gets one, so that a load finds a snapshot. */
     private List<JournalRecord> parts(long nowMs, Position previous) {
         RecordPacker packer = new RecordPacker();
         state.accept(packer);
@@ -225,6 +237,7 @@ public final class Journal {
             countStored(records.get(i).part(), texts.get(i).length);
         }
         prune();
+        // A round may take several appends. Its callers get their response only after the last.
         long through = unsent.isEmpty() ? round : round - 1;
         writing = !unsent.isEmpty() || hasFresh();
         if (writing) {
@@ -251,10 +264,15 @@ public final class Journal {
         }
     }
 
+    /**
+     * Lets the journal drop old records, once the awaited snapshot is durable. The snapshot before that one stays too,
+     * with everything after it, so that a load can fall back on it.
+     */
     private void prune() {
         Snapshot kept = awaited;
         if (kept != null && !kept.last.isAfter(log.durableThrough())) {
-            // The first previous() is the start of the previous snapshot, and the second the position just before it.
+            // part.previous() is the id at which the previous snapshot begins. The second previous() gives the position
+            // just before that id, up to which the records go.
             log.prune(kept.part.previous().previous());
             awaited = kept.equals(newest) ? null : newest;
         }

@@ -120,6 +120,7 @@ public final class JournalCodec {
 
     private static String write(List<Position> ids) {
         StringBuilder text = new StringBuilder();
+        // Write each run of consecutive ids as its first id, and the number of further ones.
         for (int i = 0, more; i < ids.size(); i += more + 1) {
             Position first = ids.get(i);
             more = 0;

@@ -19,7 +19,13 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a journal backwards to its newest complete snapshot. One event loop. */
+/**
+ * Reads a journal backwards to its newest complete snapshot. One event loop.
+ *
+ * <p>A snapshot consists of several records, its <i>parts</i>, and a crash may have cut one short. Reading backwards, a
+ * snapshot begins with its last part, and is complete when its first part is reached. The records after that snapshot
+ * are the changes to replay.
+ */
 public final class JournalLoad {
 
     private static final int PAGE_EVENTS = 256;
@@ -92,10 +98,12 @@ public final class JournalLoad {
             Slice slice = page.events().get(s);
             for (int i = slice.to() - 1; i >= slice.from(); i--) {
                 Position id = slice.chunk().position(i);
-                // Skip records after the expected end. They make the first append fail, and the next load reads them.
+                // Skip records that another writer has added since the end was read. They make this owner's first
+                // append fail, and the next load reads them.
                 Journal.Snapshot whole =
                         id.isAfter(end) ? null : add(id, slice.chunk().payload(i));
                 if (whole != null) {
+                    // Only a gap after the snapshot's start matters. Older records aren't needed.
                     lacking |= page.gaps().stream().anyMatch(gap -> gap.to().isAfter(id));
                     List<JournalRecord> records =
                             Stream.concat(parts.stream(), later.stream()).toList();
@@ -109,6 +117,8 @@ public final class JournalLoad {
         if (!page.end()) {
             loop.postSlice(() -> next(scan));
         } else if (damaged || (!later.isEmpty() && !lacking)) {
+            // The journal's beginning is reached without a complete snapshot. That is damage, unless a loss in Redis
+            // explains it. Changes without any gap aren't explained, because every journal begins with a snapshot.
             found.fail(
                     new Problem(Problem.Kind.DAMAGED, "their journal is damaged, and none of its snapshots is whole"));
         } else {
@@ -133,11 +143,13 @@ public final class JournalLoad {
             return null;
         }
         if (part.isLast()) {
+            // The last part of a snapshot. Any parts collected so far are of a newer one that lacks its beginning.
             parts.clear();
             partsEnd = id;
             partsBytes = 0;
         } else if (parts.isEmpty()
                 || !part.precedes(Objects.requireNonNull(parts.element().part()))) {
+            // This part doesn't continue the collected ones: it is of a snapshot that was never finished.
             return null;
         }
         parts.addFirst(record);
@@ -152,6 +164,7 @@ public final class JournalLoad {
     private JournalRecord withFittingConsumers(JournalRecord record) {
         List<Change> kept = new ArrayList<>(record.changes().size());
         for (Change change : record.changes()) {
+            // Records are read from new to old. A consumer that leaves frees the room that its earlier join will take.
             if (change instanceof Change.Leave leave) {
                 consumerBytesLeft += GroupLimits.consumerBytes(leave.consumer());
             } else if (change instanceof Change.Join join) {

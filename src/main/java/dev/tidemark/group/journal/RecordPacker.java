@@ -31,6 +31,7 @@ public final class RecordPacker {
             last.keys().addAll(hold.keys());
             last.times().addAll(hold.times());
         } else {
+            // Copy the lists, because later changes may be joined into them.
             changes.add(new Change.SetState(
                     hold.state(),
                     new ArrayList<>(hold.ids()),

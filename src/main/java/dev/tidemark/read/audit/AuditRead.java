@@ -64,6 +64,7 @@ public final class AuditRead {
         return passed.future();
     }
 
+    /** Makes the three counts, and repeats them if a fold has moved W meanwhile. */
     private Future<StreamAudit> countOnce(int triesLeft) {
         LiveStream stream = source.stream();
         if (source.isDeleted()) {
@@ -77,12 +78,17 @@ public final class AuditRead {
                 return Future.failedFuture(notNow("isn't open"));
             }
             StripeTally tally = new StripeTally(i, memory, count);
+            // A refused append uses up ordinals without storing events. The keeper lists some of these void ordinals.
+            // Later events carry the others, and entries() adds those to the list.
             List<OrdinalRange> refused = new ArrayList<>(stream.voided(i));
+            // Memory's events above W count as live too, in case Redis has lost some of them.
             List<Slice> held = memory.aboveAll(count.watermark());
             stripes.add(entries(i, count.watermark(), tally, refused, pagesMax).map(counted -> {
                 tally.memory(held);
                 tally.refused(refused);
                 if (source.generation().isAdopted()) {
+                    // Entries of an adopted key can vanish before they are read. So the remaining ordinals count as
+                    // lost, and not as mismatches.
                     tally.missed();
                 }
                 return tally.result();
@@ -99,6 +105,9 @@ public final class AuditRead {
         });
     }
 
+    /**
+     * Counts a stripe's entries in Redis after a position, page by page, and collects the void ordinals that they list.
+     */
     private Future<Void> entries(
             int stripe, Position after, StripeTally tally, List<OrdinalRange> refused, int pagesLeft) {
         return source.live(stripe, after, Position.MAX, PAGE).compose(page -> {

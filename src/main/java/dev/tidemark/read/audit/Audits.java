@@ -127,6 +127,7 @@ public final class Audits {
         }
         scanAtNs = clock.monotonicNs() + SCAN_NS;
         Collection<? extends LiveStream> all = streams.get();
+        // A new rotation through the unchanged streams begins only when the last one is through.
         boolean begins = round.isEmpty();
         for (LiveStream stream : all) {
             Seen now = !stream.isDeleted() && isOpen(stream) ? stateOf(stream) : null;
@@ -138,6 +139,7 @@ public final class Audits {
                 }
             }
         }
+        // Forget the results of streams that are no longer listed.
         if (seen.size() > all.size() || !mismatches.isEmpty()) {
             Set<StreamId> there = all.stream().map(LiveStream::id).collect(Collectors.toSet());
             seen.keySet().retainAll(there);
@@ -145,6 +147,7 @@ public final class Audits {
         }
     }
 
+    /** Audits up to {@code left} streams of a queue, one after the other. A failed audit records nothing. */
     private Future<Void> next(Deque<LiveStream> from, int left) {
         LiveStream stream = left == 0 ? null : takeOpen(from);
         if (stream == null) {
@@ -181,6 +184,8 @@ public final class Audits {
         long entries =
                 audit.stripes().stream().mapToLong(StreamAudit.Stripe::live).sum();
         long nowNs = clock.monotonicNs();
+        // Each entry costs entryNs of waiting. Time without audits counts as credit, but at most SAVED_NS of it. For
+        // example, with full credit on one server, 5,000 entries need no pause, and 15,000 need two seconds.
         nextAuditNs = Math.min(nowNs + PAUSE_NS_MAX, Math.max(nextAuditNs, nowNs - SAVED_NS) + entries * entryNs);
     }
 

@@ -65,6 +65,7 @@ public final class StreamVerification implements Verification {
                 .map(check -> new StreamVerification(source, check, source.watermark()));
     }
 
+    /** Does one bounded step: a piece of the archive's check, or after that one page of a stripe's live log. */
     @Override
     public Future<Step> next() {
         if (!archiveDone) {
@@ -80,6 +81,7 @@ public final class StreamVerification implements Verification {
                     })
                     .onComplete(ended -> {
                         running = false;
+                        // A stop() during this step has left the files open, because a worker was reading them.
                         if (stopped || ended.failed()) {
                             closeFiles();
                         }
@@ -88,7 +90,8 @@ public final class StreamVerification implements Verification {
         if (stripe >= source.stream().stripes()) {
             return Future.succeededFuture(step(List.of(), true));
         }
-        // Without a window, no entry above W is folded.
+        // Only folded events can be compared. Without an acceptance window, their entries end at W. With a window, a
+        // late event has an entry id above its event id, so a folded event may lie anywhere in the log.
         Position through = source.stream().snapshot(stripe).hasWindow() ? Position.MAX : watermark;
         return source.live(stripe, liveAfter, through, LIVE_PAGE)
                 .compose(this::compare)
@@ -115,6 +118,8 @@ public final class StreamVerification implements Verification {
             stripe++;
             liveAfter = Position.ZERO;
         }
+        // Leave out events that aren't archived yet, and erased ones, whose payload a sweep may have removed in only
+        // one of the two places.
         List<Event> folded = page.events().stream()
                 .filter(event -> !event.id().isAfter(watermark)
                         && !source.stream().erasure().covers(event.id()))
@@ -148,6 +153,8 @@ public final class StreamVerification implements Verification {
         private final List<Event> live;
         private final List<Finding> findings = new ArrayList<>();
         private final List<Gap> gaps = new ArrayList<>();
+
+        /** Index of the first event in {@link #live} that wasn't compared yet. */
         private int next;
 
         /** @param live in the order of their ids */
@@ -175,6 +182,10 @@ public final class StreamVerification implements Verification {
             return findings;
         }
 
+        /**
+         * Compares one archived event with the live event of the same id, if there is one. Both lists rise, so live
+         * events with a lower id have been passed without a match, and the archive lacks them.
+         */
         private void compare(Chunk archived, int i) {
             Position id = archived.position(i);
             while (next < live.size() && live.get(next).id().isBefore(id)) {
@@ -196,6 +207,7 @@ public final class StreamVerification implements Verification {
         }
 
         private void missing(Event event) {
+            // Retention may prune an event from the archive before it is trimmed from Redis. That is no fault.
             if (!event.id().isAfter(source.prunedThrough())) {
                 return;
             }

@@ -15,17 +15,35 @@ import java.util.List;
 /**
  * Counts the events that one stripe holds above the watermark W, and compares the result with the keeper's last ordinal
  * and the archive's count. Ordinals that are acknowledged after the audit's start are left to the next audit. No I/O.
+ *
+ * <p>Every ordinal from 1 to the last acknowledged one must be in exactly one category: archived, live, lost, void (its
+ * append was refused), or pending. <i>Pending</i> ordinals belong to a known loss that the archive hasn't recorded yet.
+ * Any other ordinal is a mismatch. For example, with 100 ordinals appended, 90 in the archive, 7 in Redis and 2 void,
+ * one is a mismatch.
+ *
+ * <p>Call {@link #entry} for each entry of the live log, then {@link #memory}, {@link #refused}, for an adopted stream
+ * {@link #missed}, and last {@link #result}.
  */
 final class StripeTally {
+    /** The last acknowledged ordinal when the audit began. */
     private final long appended;
 
-    /** The ordinal that the keeper has left unused to mark a loss; 0 if there is none. */
+    /**
+     * The ordinal that the keeper has skipped to mark a loss; 0 if there is none. If a stripe opens and its newest
+     * events may be lost, the keeper gives one ordinal to no event, so that the loss shows as a hole.
+     */
     private final long freeOrdinal;
-    /** True if events may be archived in another order than they arrived. Otherwise the archive accounts for all ordinals up to its highest. */
+    /**
+     * True if the stream has an acceptance window. Events are archived in id order, but get their ordinals in the order
+     * of arrival. So with a window, ordinal 12 may be archived while 11 is still live. Without a window, the archive
+     * accounts for all ordinals up to {@link #archivedOrdinal}.
+     */
     private final boolean windowed;
 
     private final Position watermark;
     private final StripeCount archived;
+
+    /** The highest ordinal in the archive. */
     private final long archivedOrdinal;
 
     /** Ordinals above W that are accounted for, by events or as void. */
@@ -64,6 +82,7 @@ final class StripeTally {
 
     /** Counts an entry of the live log. A second entry with the same ordinal is a mismatch. */
     void entry(Event event) {
+        // Skip an event that came after the audit began, and a folded one that isn't trimmed yet.
         if (event.ordinal() > appended || !event.id().isAfter(watermark)) {
             return;
         }
@@ -106,6 +125,8 @@ final class StripeTally {
      * entry that vanished unread. Call this last.
      */
     void missed() {
+        // take() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans many
+        // ordinals, but counts as one lost event. Its other ordinals count as void.
         for (OrdinalRange one : take(1, appended)) {
             lost += one.lostEvents();
             voided += one.count() - one.lostEvents();
@@ -132,6 +153,7 @@ final class StripeTally {
         return !windowed && ordinal <= archivedOrdinal;
     }
 
+    /** Marks one ordinal as accounted for. Returns false if it was marked before. */
     private boolean take(long ordinal) {
         boolean isNew = unfolded.add(ordinal);
         if (isNew && ordinal > freeOrdinal) {
@@ -141,11 +163,18 @@ final class StripeTally {
     }
 
     StreamAudit.Stripe result() {
+        // The ordinals that neither the archive nor a live event nor a missed entry explains. The void and the pending
+        // ones are subtracted below, and any remainder is a mismatch.
         long rest = appended - archived.total() - live - lost;
-        // With a window, the archive may already count some of the void ordinals.
+        // With a window, the archive may already count some of the void ordinals, and their numbers don't show which.
+        // So accept only as many void ordinals as are still unexplained.
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
         // Ordinals of a known loss that the archive hasn't recorded yet are no mismatch.
+        // Without a window, these are the free ordinal and the missing ones between the archive's end and it. If the
+        // archive ends at 90, Redis has 91 to 93, and 96 is free, then 94, 95 and 96 are pending.
+        // With a window, lost ordinals may lie below archived ones, so they can only be counted, not named. Take the
+        // larger of two counts: 1 for the free ordinal, or all unexplained ordinals that the loss may cover.
         long pending = windowed
                 ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAmong(rest))
                 : isPending() ? 1 + missing(archivedOrdinal + 1, freeOrdinal - 1) : 0;
@@ -164,6 +193,8 @@ final class StripeTally {
         if (lostThrough == 0) {
             return 0;
         }
+        // An ordinal that is missing above both the loss and the archive can't belong to the loss. All other
+        // unexplained ordinals may.
         return rest - missing(Math.max(lostThrough, archivedOrdinal) + 1, appended);
     }
 
@@ -182,6 +213,8 @@ final class StripeTally {
      */
     private boolean isPending() {
         boolean isWithin = freeOrdinal > 0 && freeOrdinal <= appended;
+        // Usually the archive then ends below the free ordinal. With a window, it may have a higher ordinal already.
+        // The free one then still counts as pending if all ordinals after it were found above W.
         return isWithin && (archivedOrdinal < freeOrdinal || (windowed && afterFreeOrdinal == appended - freeOrdinal));
     }
 }

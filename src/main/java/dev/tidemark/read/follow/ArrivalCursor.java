@@ -42,7 +42,7 @@ final class ArrivalCursor {
         notices.delivered(SealedNotices.highestProvisional(events));
     }
 
-    /** See {@link SealedNotices#takeNoticeIfDue}. */
+    /** True if the follower should now learn that events up to this frontier are final. Records the notice as sent. */
     boolean takeNoticeIfDue(Position frontier) {
         return notices.takeNoticeIfDue(frontier);
     }

@@ -37,6 +37,7 @@ record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean mo
             int eventsMax,
             long bytesMax) {
         Position through = place.through();
+        // The arrival floors: for each stripe, the entry id of the last arrival that the reader has passed.
         List<Position> reached = new ArrayList<>(place.floors());
         List<List<Slice>> arrivals = new ArrayList<>();
         for (int s = 0; s < reached.size(); s++) {
@@ -47,9 +48,12 @@ record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean mo
         while (given.count() < eventsMax && given.slabLength() < bytesMax && merge.next()) {
             Chunk chunk = merge.chunk();
             int i = merge.event();
+            // Move the floor for every arrival, also for one that is left out below. An event at or below "through" was
+            // delivered already, in id order.
             reached.set(merge.source(), chunk.entry(i));
             Position id = chunk.position(i);
             if (id.isAfter(through) && !id.isAfter(bound)) {
+                // Each event gets a cursor of its own, because its id alone doesn't say which arrivals came before it.
                 byte[] cursor = new Cursor(generation, through, reached).bytes();
                 given.addForReader(chunk, i, cursor, id.isAfter(snapshot.frontier()));
             }
@@ -65,6 +69,8 @@ record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean mo
             }
         }
         List<Slice> events = given.isEmpty() ? List.of() : List.of(given.view().slice());
+        // The position may move up to the frontier only once the reader has all arrivals. Until then, an undelivered
+        // arrival may have an id below the frontier.
         Position end = more ? through : Position.max(through, snapshot.frontier());
         return new ArrivalPage(events, new ReaderPosition(end, reached), more);
     }

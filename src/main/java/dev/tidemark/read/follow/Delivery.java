@@ -50,9 +50,13 @@ final class Delivery {
         VisibleEvents visible = VisibleEvents.of(source, events, gaps, /* descending= */ false);
         List<Slice> rest = visible.events();
         for (Gap gap : visible.gaps()) {
+            // First deliver the events before the gap's start, then the gap.
             deliver(Slice.through(rest, gap.from()));
             rest = Slice.after(rest, gap.from());
             if (!owner.isClosed()) {
+                // A gap may span events that survived the loss. The subscriber's position may jump to the gap's end
+                // only if none of them is still to come, on this page or a later one. Otherwise a client that resumes
+                // from its cursor would skip them.
                 boolean done = !gap.to().isAfter(merge.cursor())
                         && Slice.through(rest, gap.to()).isEmpty();
                 deliver(gap, done);
@@ -85,6 +89,7 @@ final class Delivery {
         Position earliest = SeamRead.earliest(source);
         through = done ? Position.max(through, gap.to()) : through;
         subscriber.gap(gap, earliest);
+        // A SKIPPED gap never closes the subscription, because the subscriber asked to skip when it is slow.
         if (request.closeOnGap() && gap.reason() != Gap.Reason.SKIPPED && !owner.isClosed()) {
             owner.end(source.gone(gap.reason()).with("reason", gap.reason().text()));
         }

@@ -56,6 +56,8 @@ public final class LiveViewRead {
             if (snapshot != null && readerPosition != null) {
                 return Future.succeededFuture(arrivals(snapshot, readerPosition, eventsMax, bytesMax));
             }
+            // REACHED means that no more final events exist for now. If the range goes further, the rest of it is
+            // provisional.
             return merge.next(eventsMax, bytesMax)
                     .map(page -> page.end() != MergePage.End.REACHED || merge.isDone() ? page : atFrontier(page));
         }
@@ -69,6 +71,7 @@ public final class LiveViewRead {
             }
             ReaderPosition reached = merge.readerPosition(merge.cursor()).withFloorsFor(now);
             if (!now.coversArrivals(reached.floors(), reached.through())) {
+                // Memory lacks some of the provisional events, so the read ends here as incomplete.
                 return new MergePage(page.events(), page.gaps(), MergePage.End.UNREACHABLE, false);
             }
             snapshot = now;
@@ -82,7 +85,9 @@ public final class LiveViewRead {
                 readerPosition = next.readerPosition();
                 return new MergePage(next.events(), List.of(), MergePage.End.MORE, true);
             }
-            // Arrival floors would hide the events above the bound from a reader that goes on from the last cursor.
+            // This is the last page. If the stream has events above the bound, they were left out, but the arrival
+            // floors have moved past them. A reader that continued with these floors would never get those events. So
+            // drop the floors, and let cursor() return the position of the final events.
             readerPosition = bound.isBefore(of.tail()) ? null : next.readerPosition();
             return new MergePage(next.events(), of.gaps(after.through(), bound), MergePage.End.REACHED, true);
         }
@@ -125,11 +130,14 @@ public final class LiveViewRead {
         @Override
         public Future<MergePage> next(int eventsMax, long bytesMax) {
             if (left == 0) {
+                // All provisional events are returned. Report any gaps that remain above the frontier on a page of
+                // their own, and then go on with the final events.
                 List<Gap> gaps = pass(frontier);
                 return gaps.isEmpty()
                         ? merge.next(eventsMax, bytesMax)
                         : Future.succeededFuture(new MergePage(List.of(), gaps, MergePage.End.MORE, true));
             }
+            // Take events from the end of the list while they fit: the page is the range from "first" up to "left".
             int first = left;
             long room = bytesMax;
             while (first > 0 && left - first < eventsMax && room > 0) {
@@ -157,6 +165,8 @@ public final class LiveViewRead {
 
         @Override
         public Cursor cursor(Position max) {
+            // While only some of the provisional events are returned, the cursor is the lowest of those. Before and
+            // after that, the read of the final events knows the cursor.
             boolean among = left > 0 && left < provisional.size();
             return among ? source.cursor(provisional.get(left).first()) : merge.cursor(max);
         }

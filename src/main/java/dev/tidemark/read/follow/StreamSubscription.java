@@ -69,6 +69,8 @@ public final class StreamSubscription implements Subscription {
     private MergeRead merge;
 
     private boolean paused;
+
+    /** True while the search for the start, or the read of a page, is running. Only one runs at a time. */
     private boolean reading;
 
     /** True while a slow subscriber waits to skip to the tail, which it does once it is writable again. */
@@ -107,6 +109,7 @@ public final class StreamSubscription implements Subscription {
     }
 
     private void enter(State next) {
+        // Count the subscriptions that read history, for the metrics.
         if ((state == State.CATCHING_UP) != (next == State.CATCHING_UP)) {
             feeds.behind(next == State.CATCHING_UP ? 1 : -1);
         }
@@ -192,6 +195,8 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         reading = true;
+        // Wait until the heap has room for the page. The demand holds no other memory (0), and is patient (true): it
+        // waits without a time limit instead of failing.
         memory.with(
                         new ClientMemory.Demand(MemoryUse.READS, bytes, 0, true),
                         room -> isClosed()
@@ -200,6 +205,11 @@ public final class StreamSubscription implements Subscription {
                 .onComplete(next -> guarded(() -> read(next, permit.end())));
     }
 
+    /**
+     * Handles the result of reading a page of history.
+     *
+     * @param isInTime false if the read took so long that its permit lapsed, and the connection has no room now
+     */
     private void read(AsyncResult<MergePage> next, boolean isInTime) {
         reading = false;
         if (isClosed()) {
@@ -208,7 +218,8 @@ public final class StreamSubscription implements Subscription {
         if (next.failed()) {
             retryOrEnd(ReadProblems.ofSubscription(next.cause()));
         } else if (paused || !isInTime) {
-            // Discard the page and read it again later, because a pause may last for ever and must hold no memory.
+            // The subscriber can't take the page now. Discard it, because a pause may last for ever and must hold no
+            // memory. The merge-read has already moved past the page, so begin a new one after the last delivery.
             merge = new MergeRead(
                     source, merge.readerPosition(delivery.through()), /* fromEarliest= */ false, Position.MAX);
             run();
@@ -230,6 +241,8 @@ public final class StreamSubscription implements Subscription {
                 enter(State.FOLLOWING);
                 StreamSnapshot snapshot = source.snapshot();
                 caughtUpIsDue = true;
+                // The history ends at the frontier. If this subscriber is still owed provisional events above it,
+                // followArrivals() reports caughtUp after delivering them.
                 if (!deliversOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
                     reportCaughtUp();
                 }
@@ -296,6 +309,7 @@ public final class StreamSubscription implements Subscription {
         }
     }
 
+    /** Delivers at most one batch of new events from the snapshot, or finds that the subscriber has fallen behind. */
     private void follow(StreamSnapshot snapshot) {
         if (deliversOnArrival(snapshot)) {
             followArrivals(snapshot);
@@ -307,14 +321,19 @@ public final class StreamSubscription implements Subscription {
         }
         boolean writable = subscriber.writable();
         boolean tooFar = !writable && snapshot.countAfter(merge.cursor()) > limits.lagEventsMax();
+        // The subscriber has fallen behind if its next event has left memory, if it still waits to skip ahead, or if
+        // its connection is blocked and too many events have piled up.
         if (!snapshot.covers(merge.cursor()) || skipping || tooFar) {
             fallBehind(snapshot, writable);
         } else if (writable) {
             List<Slice> events = feed.eventsAfter(snapshot, merge.cursor());
             if (events.isEmpty()) {
+                // The snapshot's end has moved without an event, for example to the end of a loss. Move the cursor
+                // there, and deliver the gaps on the way.
                 delivery.deliver(events, merge.followTo(snapshot, end), merge);
                 return;
             }
+            // merge.follow() moves the cursor past these events, and returns the gaps among them.
             delivery.deliver(events, merge.follow(snapshot, events), merge);
             if (!isClosed() && end.isAfter(merge.cursor())) {
                 feed.request();
@@ -332,9 +351,11 @@ public final class StreamSubscription implements Subscription {
         if (paused) {
             return;
         }
+        // "at" is null on the first call after the history. The position then comes from the merge-read.
         ReaderPosition at = arrivals.now;
         ReaderPosition now = at == null ? arrivals.after(merge, snapshot) : at;
         boolean writable = subscriber.writable();
+        // True if memory still has every arrival that the subscriber lacks.
         boolean covered = snapshot.coversArrivals(now.floors(), now.through());
         if (at == null && !covered) {
             // Some events have become final since the merge-read ended, so the merge-read goes on with those.
@@ -354,6 +375,7 @@ public final class StreamSubscription implements Subscription {
             }
             moveTo(next.readerPosition());
             if (!next.more()) {
+                // The subscriber's lag is counted from this snapshot on.
                 arrivals.hasAll(snapshot);
             }
             deliverProvisional(next.events());
@@ -365,6 +387,7 @@ public final class StreamSubscription implements Subscription {
                 return;
             }
             reportCaughtUp();
+            // Everything in the snapshot is delivered, so the subscriber may learn which events are final now.
             if (!isClosed() && arrivals.takeNoticeIfDue(snapshot.frontier())) {
                 subscriber.sealed(snapshot.frontier());
             }
@@ -389,8 +412,13 @@ public final class StreamSubscription implements Subscription {
         switch (request.slow()) {
             case ARCHIVE -> goBack();
             case SKIP -> {
+                // Skip only when the connection can take the gap. Until then the tail moves on, and one gap covers it
+                // all.
                 skipping = !writable;
                 if (writable && deliversOnArrival(snapshot)) {
+                    // Jump past all arrivals, and report everything up to the newest event as skipped. Delivering the
+                    // gap moves the position to that event. Set it back to the frontier, because late events may still
+                    // arrive between the two.
                     Position from = delivery.through();
                     moveTo(ReaderPosition.after(snapshot));
                     arrivals.hasAll(snapshot);
@@ -411,6 +439,8 @@ public final class StreamSubscription implements Subscription {
         ReaderPosition from = arrivals.now;
         arrivals.now = null;
         if (from != null) {
+            // The merge-read stood still while events were delivered in the order of arrival. Begin a new one with the
+            // arrival floors, so that it leaves out the events that the subscriber has.
             merge = new MergeRead(source, from, /* fromEarliest= */ false, Position.MAX);
             delivery.movedTo(from.through());
         }
@@ -449,7 +479,8 @@ public final class StreamSubscription implements Subscription {
             if (state == State.FOLLOWING
                     && arrivals.now == null
                     && !source.snapshot().covers(merge.cursor())) {
-                // The subscriber asked for a pause, so it doesn't count as slow.
+                // The next event has left memory during the pause. The subscriber asked for the pause, so it doesn't
+                // count as slow: read the history instead of skipping or closing.
                 goBack();
             } else {
                 run();

@@ -85,10 +85,14 @@ public record SubscriptionStart(
         int n = request.tail();
         List<Slice> provisional = request.view() == View.LIVE ? snapshot.provisional() : List.of();
         if (n > provisional.size() || provisional.isEmpty()) {
+            // Some of the n events are final. Count backwards to find the oldest one. The subscription starts just
+            // before that event, and then reads forwards as usual.
             Position end = snapshot.end().next();
             ReverseRead read = new ReverseRead(source, end, Position.ZERO, /* toEarliest= */ true);
             return newest(source, read, end, n - provisional.size(), limits);
         }
+        // All n events are provisional. They are delivered first, each marked and with its cursor, and the subscription
+        // then continues after everything in this snapshot.
         List<Slice> newest = provisional.subList(provisional.size() - n, provisional.size());
         ReaderPosition end = ReaderPosition.after(snapshot);
         return Future.succeededFuture(at(end, end.marked(source.generation(), newest)));
@@ -114,6 +118,8 @@ public record SubscriptionStart(
                     if (missing > 0 && page.end() == MergePage.End.MORE) {
                         return newest(source, read, reached, missing, limits);
                     }
+                    // Start just before the oldest event found, if there are enough events or the stream has no gap.
+                    // Otherwise the wanted events reach into a gap, which only a start at the earliest event reports.
                     boolean whole = page.gaps().isEmpty()
                             && source.gaps(Position.ZERO, Position.MAX).isEmpty();
                     return Future.succeededFuture(
@@ -130,10 +136,13 @@ public record SubscriptionStart(
             cursor = ReadRange.cursor("after", after, source.generation());
             RangeRead.checkFloors(source, ReaderPosition.at(cursor));
         } catch (Problem wrong) {
+            // The cursor may belong to a deleted stream of the same name. Unless the subscriber wants to be closed on a
+            // gap, it gets a RESET gap, and then the new stream from its beginning.
             return wrong.kind() == Problem.Kind.GENERATION_CHANGED && !request.closeOnGap()
                     ? Future.succeededFuture(earliest(reset(source)))
                     : Future.failedFuture(wrong);
         }
+        // Refuse a cursor that is ahead of the stream. That can be judged only if the stream is open.
         Future<Void> reached = snapshot.isOpen()
                 ? RangeRead.checkReached(source, snapshot, cursor.position())
                 : Future.succeededFuture();

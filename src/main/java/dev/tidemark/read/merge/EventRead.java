@@ -41,6 +41,11 @@ public final class EventRead {
                 new Problem(Problem.Kind.EXPIRED, "event " + source.generation().idText(id) + " was erased"));
     }
 
+    /**
+     * Looks for the event in the first source that must have it: memory, then the archive, then the live log.
+     *
+     * @param opened false if opening the stream has failed, because the live log is unreachable
+     */
     private static Future<Event> find(StreamSource source, Position id, boolean opened) {
         Position before = id.previous();
         StreamSnapshot snapshot = source.snapshot();
@@ -57,6 +62,7 @@ public final class EventRead {
             return source.archived(before, id, 1, Long.MAX_VALUE).compose(page -> archived(source, id, page));
         }
         if (!snapshot.isOpen()) {
+            // If the stream was opened, it has become idle again since, so start again.
             return opened ? read(source, id) : Future.failedFuture(source.unreachable());
         }
         return live(source, id);
@@ -79,6 +85,7 @@ public final class EventRead {
 
     private static Future<Event> live(StreamSource source, Position id) {
         Position watermark = source.watermark();
+        // The node field of an id is the number of the stripe that assigned it.
         int stripe = source.stream().stripes() == 1 ? 0 : EventId.of(id).node();
         if (stripe >= source.stream().stripes()) {
             return Future.failedFuture(none(source, id));

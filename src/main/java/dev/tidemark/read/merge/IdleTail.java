@@ -19,6 +19,7 @@ public final class IdleTail {
      */
     public static Future<Optional<TailAnswer>> read(StreamSource source, int n, long bytesMax) {
         Position last = source.archive().watermark();
+        // An earlier reader may have left the tail in memory. Cut off the events that retention has removed since.
         List<Slice> kept = Slice.after(
                 source.stream().idleTail(), source.earliestArchived().previous());
         if (endsAt(kept, last) && isEnough(source, kept, n)) {
@@ -34,10 +35,12 @@ public final class IdleTail {
                     if (last.equals(source.horizon()) && deep.complete()) {
                         return Optional.of(TailRead.fitted(source, events, true, source.cursor(last), bytesMax));
                     }
+                    // The archive didn't return the event at its own watermark, so it lacks something.
                     if (!endsAt(events, last)) {
                         return Optional.empty();
                     }
                     if (deep.complete() && isEnough(source, events, n)) {
+                        // Cache the events for the next reader.
                         source.keep(events);
                         return toTail(source, events, n, /* complete= */ true, bytesMax);
                     }

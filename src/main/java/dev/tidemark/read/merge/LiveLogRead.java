@@ -22,6 +22,10 @@ import java.util.List;
  * Reads events above the watermark W that have left memory, from the live logs of all stripes, page by page in id
  * order. Only trims may remove events from a live log, and never above W. So a stripe's ordinals must continue without
  * a hole up to those in memory, and a missing ordinal is a lost event. Each instance serves one reader.
+ *
+ * <p>Each stripe is read up to the <i>floor</i> of its memory, the position above which memory has all events. For
+ * example, if the reader has passed ordinal 10, Redis returns 11 and 14, and the last ordinal at the floor is 15, then
+ * 12, 13 and 15 are lost, unless their appends were refused.
  */
 final class LiveLogRead {
     private static final long UNKNOWN = -1;
@@ -37,8 +41,12 @@ final class LiveLogRead {
     /** Ordinal of the newest event at or below {@link #at}, by stripe; {@link #UNKNOWN} until it is looked up. */
     private long[] ordinals = {};
     /**
-     * True, by stripe, if an event lies exactly at {@link #at}. Otherwise some of the next missing ordinals may belong
-     * to events below that position, so their number can't be reported.
+     * True, by stripe, if {@link #ordinals} is known to be the last ordinal up to {@link #at}: that event lies exactly
+     * there, or the archive ends there.
+     *
+     * <p>Suppose that ordinal 10 is the last one found up to {@code at}, and 14 the first one above. If event 10 lies
+     * exactly at {@code at}, the reader lacks the three events 11 to 13. Otherwise some of these may have been below
+     * {@code at}, outside the reader's range. The gap is then reported without a count.
      */
     private boolean[] endsThere = {};
 
@@ -95,6 +103,8 @@ final class LiveLogRead {
      * @param end inclusive
      */
     Future<Page> next(StreamSnapshot snapshot, Position after, Position end, PageBuilder page) {
+        // The ordinals are valid only for a page that continues the last one. Forget them if the reader has moved on
+        // through another source meanwhile.
         if (ordinals.length == 0 || !at.equals(after)) {
             ordinals = new long[snapshot.stripes().size()];
             Arrays.fill(ordinals, UNKNOWN);
@@ -142,6 +152,8 @@ final class LiveLogRead {
 
     /** Merges the stripes' parts into one page, up to the position that all of them have reached. */
     private Page merge(List<Part> parts, Position end, PageBuilder page) {
+        // Each part is complete only up to its own end. Above the lowest of these ends, a stripe may have unread
+        // events.
         Position through = end;
         for (Part part : parts) {
             through = Position.min(through, part.through);
@@ -153,10 +165,13 @@ final class LiveLogRead {
         List<Slice> events = SliceMerge.first(sources, page.eventsRoom(), page.bytesRoom());
         int count = sources.stream().mapToInt(Slice::count).sum();
         if (Slice.count(events) < count) {
+            // The page is full before that position, so it ends at its last event. Copy the events, so that the page
+            // doesn't keep the larger buffers of the parts alive.
             through = events.get(events.size() - 1).last();
             events = Pinned.compact(events);
         }
         List<Gap> gaps = new ArrayList<>();
+        // Keep the gaps up to the page's end, and record each stripe's ordinal there for the next page.
         for (int i = 0; i < parts.size(); i++) {
             Part part = parts.get(i);
             for (Gap gap : part.gaps) {
@@ -173,6 +188,7 @@ final class LiveLogRead {
 
     private static Part fromMemory(StripeSnapshot memory, Position after, int count) {
         List<Slice> events = memory.after(after, count, Long.MAX_VALUE);
+        // With fewer events than were asked for, the stripe has no more, and doesn't limit the page's end.
         boolean all = Slice.count(events) < count;
         return new Part(
                 events,
@@ -183,6 +199,8 @@ final class LiveLogRead {
 
     private Future<Part> fromLiveLog(int stripe, StripeSnapshot memory, Position after, int count) {
         if (memory.hasWindow()) {
+            // With a window, Redis has the entries in the order of arrival, so they can't be paged by id. A reader gets
+            // here while lost archive files are folded again, and must retry after that.
             return Future.failedFuture(source.refoldProblem());
         }
         return source.live(stripe, after, memory.floor(), count).map(page -> {
@@ -190,6 +208,7 @@ final class LiveLogRead {
             List<Slice> events = events(stripe, page);
             List<Gap> gaps = gaps(stripe, memory, after, page);
             if (!page.full()) {
+                // Redis has nothing more up to the floor, so this part is complete up to there.
                 return new Part(events, gaps, memory.floor(), memory.floorOrdinal());
             }
             long last = ordinals[stripe];
@@ -222,12 +241,14 @@ final class LiveLogRead {
     }
 
     /**
-     * Finds the missing ordinals before each event of a page. After a stripe's last page, one more round checks those
-     * between its last event and the floor of memory.
+     * Finds the missing ordinals before each event of a page. If this is the stripe's last page below memory, the loop
+     * runs once more, for the ordinals between the last event and the floor of memory.
      */
     private List<Gap> gaps(int stripe, StripeSnapshot memory, Position after, LiveLogPage page) {
         List<Gap> gaps = new ArrayList<>();
         OrdinalSet refused = null;
+        // Each iteration looks at the space between two neighbours. The lower one has the ordinal "last" and the
+        // position "below". The upper one has the ordinal "next" and the position "above".
         long last = ordinals[stripe];
         Position below = after;
         for (int i = 0; i <= page.events().size(); i++) {
@@ -235,15 +256,20 @@ final class LiveLogRead {
             if (isAfterLast && page.full()) {
                 break;
             }
+            // After the last event, the upper neighbour is the first ordinal in memory.
             long next = isAfterLast
                     ? memory.floorOrdinal() + 1
                     : page.events().get(i).ordinal();
             Position above = isAfterLast ? memory.floor() : page.events().get(i).id();
             if (next > last + 1) {
                 refused = refused == null ? refused(stripe, memory, page) : refused;
+                // A gap includes its end. So it ends just before a surviving event, or exactly at the floor.
                 Position to = isAfterLast ? above : EventId.lastBelow(above);
+                // refused.missing() returns the runs of this range that weren't refused. Those are lost.
                 for (OrdinalRange lost : refused.missing(new OrdinalRange(last + 1, next - 1))) {
                     if (to.isAfter(below)) {
+                        // Name the ordinals only if all of them lie in the reader's range. Before the first event of a
+                        // page, that is certain only with endsThere.
                         boolean whole = i > 0 || endsThere[stripe];
                         gaps.add(whole ? Gap.lost(below, to, lost) : new Gap(below, to, Gap.Reason.LOST));
                     }
@@ -263,7 +289,8 @@ final class LiveLogRead {
         OrdinalSet refused = OrdinalSet.of(source.stream().voided(stripe));
         long free = memory.losses().freeOrdinal();
         if (free > 0) {
-            // This ordinal was left free to mark a loss, which the snapshot reports separately.
+            // The keeper skipped this ordinal on purpose, to mark a loss. The snapshot reports that loss, so it must
+            // not be reported here again.
             refused.add(free);
         }
         for (Event event : page.events()) {

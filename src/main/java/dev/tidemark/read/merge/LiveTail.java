@@ -39,10 +39,12 @@ public final class LiveTail {
     Future<List<Slice>> below(StreamSource source, Position floor, int wanted) {
         LiveStream stream = source.stream();
         StripeSnapshot memory = stream.snapshot(0);
+        // The events at or below the floor have the ordinals 1 to floorOrdinal, so there can't be more than that.
         int count = (int) Math.min(wanted, memory.floorOrdinal());
         FoldStatus.LiveLog live = SeamRead.liveLog(stream, folds.apply(stream));
-        // Use Redis only for a short tail of a young stream without a window or known losses, and only if its last
-        // measured length shows that the events aren't trimmed.
+        // Use Redis only for a short tail of a young stream without a window or known losses. The events must not be
+        // trimmed, judging by the last measurement of the live log. If that had 30 entries up to ordinal 100, it holds
+        // 71 to 100. With the floor at 90, up to 20 events can then be read.
         if (count < 1
                 || count > EVENTS_MAX
                 || live == null
@@ -58,7 +60,8 @@ public final class LiveTail {
         source.reserve(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));
         Promise<List<Slice>> found = Promise.promise();
         Runnable cancel = loops.loop().schedule(WAIT_MS, () -> found.tryComplete(List.of()));
-        // Read from the end if possible, which saves the check for a pack that spans the upper bound.
+        // Read backwards from the floor. If memory is empty, the floor is the stream's end, so read from the end of the
+        // live log. That is cheaper: it saves the check for a pack that spans the upper bound.
         source.liveReverse(0, memory.count() == 0 ? Position.MAX : floor.next(), Position.ZERO, count)
                 .onComplete(page -> {
                     cancel.run();
@@ -78,6 +81,8 @@ public final class LiveTail {
         long bytes = 0;
         for (Event event : falling) {
             bytes += ChunkBuilder.slabBytesMax(event.type(), event.payload(), 0, event.payload().length);
+            // Give up on any surprise: an ordinal out of sequence, an event that was sorted before its arrival, an
+            // event that memory has or that retention has removed, or too many bytes.
             if (event.ordinal() != ordinal--
                     || !event.id().equals(event.entry())
                     || event.id().isAfter(memory.floor())

@@ -35,9 +35,15 @@ public final class MergeRead implements PagedRead {
     private final Position through;
     private final LiveLogRead liveLog;
     private final ReaderPosition start;
-    /** The position up to which the stream has been read. It may lie after the last event. */
+    /**
+     * The position up to which the sources have been searched. The next step reads after it. It may be ahead of
+     * {@link #returnedThrough}: if the last event is at 50 and the source has nothing more up to 60, this is 60.
+     */
     private Position position;
-    /** The end of the last event or gap that was returned. */
+    /**
+     * The end of the last event or gap that was returned. The reader's cursor comes from this position, and so does the
+     * start of the next look-up of losses.
+     */
     private Position returnedThrough;
     /**
      * For a reader that begins at the earliest event, the position up to which retention had removed everything at its
@@ -85,6 +91,8 @@ public final class MergeRead implements PagedRead {
     @Override
     public Future<MergePage> next(int eventsMax, long bytesMax) {
         PageBuilder page = new PageBuilder(eventsMax, bytesMax);
+        // If a source fails after the page has got something, return that much. The position has already moved past
+        // these events, so failing would lose them. The next call tries the source again.
         return fill(page)
                 .recover(failure -> page.isEmpty()
                         ? Future.failedFuture(failure)
@@ -92,12 +100,14 @@ public final class MergeRead implements PagedRead {
                 .onSuccess(read -> source.recordDepth(read.events()));
     }
 
+    /** Adds to the page until it is full or the read ends. Each step chooses its source anew, from a new snapshot. */
     private Future<MergePage> fill(PageBuilder page) {
         while (true) {
             if (source.isDeleted()) {
                 return Future.failedFuture(source.deleted());
             }
             StreamSnapshot snapshot = source.snapshot();
+            // An open stream is read only up to its last final event. The end of a closed one is unknown.
             Position end = snapshot.isOpen() ? Position.min(through, snapshot.end()) : through;
             if (position.compareTo(end) >= 0) {
                 return Future.succeededFuture(reached(page, snapshot));
@@ -107,6 +117,7 @@ public final class MergeRead implements PagedRead {
             }
             List<Gap> removed = source.removed(position, through);
             if (!removed.isEmpty()) {
+                // The next events are gone: pruned, erased, or lost with their files. Report the gap and jump past it.
                 passRemoved(page, removed);
             } else if (snapshot.covers(position)) {
                 takeMemory(page, snapshot, end);
@@ -115,6 +126,7 @@ public final class MergeRead implements PagedRead {
             } else if (snapshot.isOpen()) {
                 return takeLive(page, snapshot, end);
             } else {
+                // The archive has nothing more, and the stream is closed. Only opening it shows if more follows.
                 return source.open()
                         .compose(opened ->
                                 opened ? fill(page) : Future.succeededFuture(page.rising(MergePage.End.UNREACHABLE)));
@@ -122,10 +134,12 @@ public final class MergeRead implements PagedRead {
         }
     }
 
+    /** Ends the read, and reports the known losses between the last returned event and the end of the range. */
     private MergePage reached(PageBuilder page, StreamSnapshot snapshot) {
         if (snapshot.isOpen()) {
             Position end = Position.min(through, snapshot.end());
-            // The range may end within a loss.
+            // Losses are usually reported with the next event, but none follows in this range. If the range ends inside
+            // a loss, the part up to there is reported.
             page.announce(followTo(snapshot, end));
         } else {
             for (Gap gap : source.gaps(returnedThrough, through)) {
@@ -140,6 +154,7 @@ public final class MergeRead implements PagedRead {
 
     private void passRemoved(PageBuilder page, List<Gap> removed) {
         for (Gap gap : removed) {
+            // A reader that began at the earliest event gets no gap for events that were gone before its start.
             gap.within(prunedAtStart, through).ifPresent(page::announce);
             position = gap.to();
             returnedThrough = Position.max(returnedThrough, position);
@@ -152,8 +167,9 @@ public final class MergeRead implements PagedRead {
         int eventsMax = page.eventsRoom();
         long bytesMax = page.bytesRoom();
         List<Slice> events = Slice.through(snapshot.after(position, eventsMax, bytesMax), end);
-        // Decide by the events from memory if more follow, because the page leaves out those that the reader already
-        // has.
+        // If memory returned less than the limits allow, it has nothing more up to the end. Judge that by these events,
+        // and not by the page: start.unseen() below drops the events that the reader has already received as
+        // provisional ones, so the page may have room although more follow.
         boolean all = Slice.count(events) < eventsMax && Slice.jsonBytes(events) < bytesMax;
         if (!events.isEmpty()) {
             source.countRead(Origin.MEMORY, Slice.count(events));
@@ -197,7 +213,8 @@ public final class MergeRead implements PagedRead {
         return source.archived(position, end, page.eventsRoom(), page.bytesRoom())
                 .compose(archived -> {
                     if (!source.removed(position, through).isEmpty()) {
-                        // The events at the start of the page may have been pruned before they were read.
+                        // Retention has removed files during the read, so the page may silently lack its first events.
+                        // Discard it. fill() reports the removed part as a gap, and reads the rest again.
                         return fill(page);
                     }
                     Position last = lastOf(archived);
@@ -205,8 +222,10 @@ public final class MergeRead implements PagedRead {
                         return Future.failedFuture(noProgress(position));
                     }
                     source.countRead(Origin.ARCHIVE, archived.events().count());
+                    // Events that a filter has left out count against the page's size too.
                     page.skip(source.skippedBytes() - skippedBefore);
                     page.addAll(start.unseen(List.of(archived.events().slice())));
+                    // Combine the archive's gaps with the stream's list of losses, so that none is reported twice.
                     page.announce(source.gaps(returnedThrough, last, archived.gaps()));
                     returnedThrough = Position.max(returnedThrough, last);
                     position = archived.more() ? last : Position.max(end, last);
@@ -240,11 +259,14 @@ public final class MergeRead implements PagedRead {
         Position watermark = source.watermark();
         return liveLog.next(snapshot, position, end, page)
                 .compose(live -> {
-                    // THE RULE of the class comment: discard the page.
+                    // THE RULE of the class comment. A fold has moved W past the page's start, so a trim may have
+                    // removed events before Redis was read. Discard the page; fill() now chooses the archive.
                     if (source.watermarkAgain(watermark).isAfter(position)) {
                         return fill(page);
                     }
                     source.countRead(Origin.LIVE, Slice.count(live.events()));
+                    // These gaps come from missing ordinals. The calls of follow and followTo below move the cursor
+                    // past the events and these gaps, and return the losses that the snapshot lists on the way.
                     page.announce(live.gaps());
                     page.addAll(start.unseen(live.events()));
                     if (!live.events().isEmpty()) {

@@ -56,7 +56,8 @@ public final class MergedTail {
 
     public Future<TailAnswer> read(long bytesMax) {
         LiveStream stream = source.stream();
-        // Final events stay final, because the frontier only rises.
+        // The sealed view takes only events up to the present frontier. These are still final when the keepers respond,
+        // because the frontier only rises.
         Position top = view == View.SEALED ? source.snapshot().frontier() : Position.MAX;
         List<Future<StripeNewest>> asked = new ArrayList<>();
         for (int s = 0; s < stream.stripes(); s++) {
@@ -101,6 +102,9 @@ public final class MergedTail {
             all.addAll(stripe.ids());
         }
         all.sort(Comparator.reverseOrder());
+        // The ids fall, so index n is the newest event that isn't wanted. Choose the ids above it. Choose none at or
+        // below the highest floor, where some stripe may have events that its memory lacks. Older events are read from
+        // storage later, if they are needed.
         Position above = all.size() > n ? Position.max(floor, all.get(n)) : floor;
         List<Position> arrived = view == View.SEALED
                 ? List.of()
@@ -136,7 +140,8 @@ public final class MergedTail {
             return choice;
         }
         Position dropped = Position.ZERO;
-        // Keep one event more than fits, so that the last step cuts the tail and marks it incomplete.
+        // Drop the oldest events one by one, but keep one event more than fits. The last step, TailRead.fitted, then
+        // has to cut the tail, and so marks it incomplete.
         for (Slice slice : merged(held)) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (bytes - slice.chunk().jsonLength(i) <= bytesMax) {
@@ -216,6 +221,7 @@ public final class MergedTail {
 
     private Future<TailAnswer> toTail(Choice choice, List<Slice> found, long bytesMax) {
         Position end = choice.end.through();
+        // Events above the final ones are provisional. TailRead expects each of those in a slice of its own.
         List<Slice> provisional = new ArrayList<>();
         for (Slice slice : Slice.after(found, end)) {
             for (int i = slice.from(); i < slice.to(); i++) {

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Wraps a read, and adds the losses that begin in its range and end after it. If the exact positions of lost events are
  * unknown, their loss spans surviving events, and is recorded only at its end. A read that stops earlier never passes
  * that record. A {@link LossIndex} finds such records in the archive.
+ *
+ * <p>For example, events were lost somewhere between the positions 10 and 90, and the archive records that at 90. A
+ * read from 20 to 50 may lack some of these events, but never reaches the record. This class gives that reader the gap
+ * from 10 to 50.
  */
 public final class OverhangingLosses implements PagedRead {
     /** A cache of the loss indexes of the most recently read streams. Any thread. */
@@ -42,6 +46,7 @@ public final class OverhangingLosses implements PagedRead {
         }
 
         synchronized void put(Key key, LossIndex index) {
+            // Remove the key first, so that the index moves to the end of the map. Eviction begins at the front.
             byStream.remove(key);
             if (index.pages().size() <= PAGES_MAX) {
                 byStream.put(key, index);
@@ -102,6 +107,7 @@ public final class OverhangingLosses implements PagedRead {
         return new MergePage(page.events(), all.toList(), page.end(), page.complete());
     }
 
+    /** Finds the losses that reach beyond the range's end, in the snapshot and in the archive, and cuts them there. */
     private Future<List<Gap>> lookUp() {
         StreamSnapshot memory = source.snapshot();
         List<Gap> inMemory = memory.losses().all().stream()
@@ -109,13 +115,17 @@ public final class OverhangingLosses implements PagedRead {
                         && loss.through().isAfter(through))
                 .map(Loss::gap)
                 .toList();
-        // The snapshot lists each loss that ends above its floor.
+        // The snapshot lists each loss that ends above its floor. So the archive matters only if the range ends below
+        // that floor. Skip it also if it has nothing after the range, if the whole range is removed anyway, or if it
+        // has never recorded a loss.
         boolean needsArchive = !memory.covers(through)
                 && through.isBefore(source.watermark())
                 && !through.isBefore(source.removedThrough())
                 && source.archive().count().lost() > 0;
         Future<List<Gap>> archived =
                 needsArchive ? index(memory).compose(this::gapsAbove) : Future.succeededFuture(List.of());
+        // source.gaps() with an empty range adds no loss of its own. It only removes from the archive's gaps those that
+        // the stream's list has too.
         return archived.map(ahead -> Stream.concat(inMemory.stream(), source.gaps(through, through, ahead).stream())
                 // Keep the part before this request's start too, because a paging reader's earlier requests didn't
                 // report it.
@@ -125,8 +135,9 @@ public final class OverhangingLosses implements PagedRead {
     }
 
     private Future<LossIndex> index(StreamSnapshot memory) {
-        // An adopted stream's count of lost events also rises with each missed entry, so use its list of lost files
-        // instead.
+        // A cached index is outdated once lost files were folded again, because that may put new records among old
+        // events. The count of lost events serves as the version. In an adopted stream, that count also rises with each
+        // missed entry, which would discard the index needlessly. So count its losses of files instead.
         long version = source.generation().isAdopted()
                 ? memory.losses().all().stream()
                         .filter(loss -> !loss.isUnread())
@@ -145,6 +156,7 @@ public final class OverhangingLosses implements PagedRead {
                 : Future.succeededFuture(index);
     }
 
+    /** Reads the gaps of those archive pages that, according to the index, have a loss across the range's end. */
     private Future<List<Gap>> gapsAbove(LossIndex index) {
         List<Gap> found = new ArrayList<>();
         Future<?> all = Future.succeededFuture();

@@ -162,9 +162,13 @@ public final class RangeRead implements Reads.Scan {
         Position known = Position.max(
                 snapshot.tail(),
                 Position.max(source.stream().reached(), source.stream().newIdsAbove()));
+        // Accept the position if it isn't above the highest of these: the newest event, the position that a member of a
+        // spread stream was asked to reach, the start of new ids since the opening, and the frontier.
         if (source.generation().isAdopted() || !position.isAfter(Position.max(known, snapshot.frontier()))) {
             return Future.succeededFuture();
         }
+        // The read fails in any case, and Redis decides how. If Redis has had an id that high, or can't be asked, the
+        // error is a retryable one. Otherwise the position is wrong.
         return source.liveState()
                 .transform(live -> Future.failedFuture(
                         live.failed() || !position.isAfter(live.result().lastGenerated())
@@ -190,25 +194,32 @@ public final class RangeRead implements Reads.Scan {
                             + source.generation().idText(snapshot.tail())
                             + "); read by position, with 'after' or 'before'");
         }
+        // The end of the final events. If the stream couldn't be opened, only the archive is known.
         Position finalEnd = snapshot.isOpen() ? snapshot.end() : source.watermark();
+        // Provisional events matter only in the live view, and only if the range reaches above the final ones.
         boolean withProvisional = request.view() == View.LIVE
                 && snapshot.isOpen()
                 && Position.min(range.through(), snapshot.tail()).isAfter(finalEnd);
         Position end = withProvisional ? snapshot.tail() : finalEnd;
         Position through = Position.min(range.through(), end);
-        // A new owner may have later events. A rising read reports that on its last page, but a falling one begins
-        // there.
+        // If another node has taken the shard over, it may have later events. A rising read checks that when it reaches
+        // its last page. A falling read begins with the newest events, so it must check now.
         boolean mayBeOutdated = request.descending() && !source.stream().isOurs();
+        // "known" becomes seesWholeRange. It is true if this process knows the stream's real end, or if the range ends
+        // among the final events, so that newer ones don't matter.
         boolean known = (snapshot.isOpen() && !source.isCatchingUp() && !mayBeOutdated)
                 || !range.through().isAfter(finalEnd);
         boolean earliest = range.start() == ReadRange.Start.EARLIEST;
         PagedRead read;
         Position cursorMax = Position.MAX;
         if (request.descending()) {
-            // Never below the start of the range, because the next page takes this position as its end.
+            // The final events are read downwards from here. If the whole range lies above the final events, keep this
+            // position at the range's start. It becomes the cursor, which the client sends as "before" with its next
+            // request, and a lower one would make that range inverted.
             Position before = Position.max(range.after(), Position.min(range.through(), finalEnd))
                     .next();
             List<Slice> provisional = withProvisional ? provisional(snapshot, range) : List.of();
+            // Provisional events come only from memory. If memory begins above the frontier, some may be missing.
             known &= !withProvisional || snapshot.covers(finalEnd);
             read = new LiveViewRead.Falling(
                     source,
@@ -220,12 +231,13 @@ public final class RangeRead implements Reads.Scan {
             MergeRead merge = new MergeRead(source, range.readerPosition(), earliest, through);
             read = withProvisional ? new LiveViewRead.Rising(source, merge, range.through()) : merge;
             if (range.start() == ReadRange.Start.TIME && !range.after().isBefore(end)) {
-                // The start time is after the stream's end. Keep the cursor at the end, so that it stays a valid
-                // position.
+                // The start time is after the stream's end, for example in the future. A cursor at that time would be
+                // refused as ahead of the stream, so keep the cursor at the end of the final events.
                 cursorMax = finalEnd;
             }
         }
         if (through.isBefore(finalEnd)) {
+            // The range ends before the stream does. A loss may begin inside the range and be recorded after it.
             read = OverhangingLosses.around(source, read, through, request.descending());
         }
         return new RangeRead(source, read, cursorMax, request, range.isEmpty(), known);
@@ -271,6 +283,8 @@ public final class RangeRead implements Reads.Scan {
         source.recordRangeDepth(page.events(), cachedDepth);
         boolean bounded = empty || page.end() == MergePage.End.REACHED;
         boolean end = bounded || limit == 0 || page.end() == MergePage.End.UNREACHABLE;
+        // A page that reaches the range's end is complete only if this node still owns the stream. Otherwise the new
+        // owner may have events that belong in the range.
         boolean complete =
                 page.complete() && (!bounded || empty || source.stream().isOurs());
         List<Gap> gaps = visible.gaps().isEmpty()
@@ -286,6 +300,9 @@ public final class RangeRead implements Reads.Scan {
      * passed.
      */
     private boolean canHoldEvents(Gap gap) {
+        // Keep every gap of an adopted stream, whose ids have another form, and every gap with a count of events. Drop
+        // a gap that ends before the first possible id. Also drop one that lies within a millisecond and begins at or
+        // after that millisecond's highest sequence number, LOW_MASK.
         return source.generation().isAdopted()
                 || gap.events() > 0
                 || (gap.to().isAfter(EventId.BEGINNING)

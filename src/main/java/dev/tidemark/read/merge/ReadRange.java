@@ -36,7 +36,8 @@ public record ReadRange(ReaderPosition readerPosition, Position through, Start s
         }
         Cursor cursor = parse("after", request.after(), generation);
         Cursor before = parse("before", request.before(), generation);
-        // A provisional event lies above its cursor's position, and at or below one of the floors.
+        // "before" may be the cursor of a provisional event. Such an event lies above its cursor's position, and at or
+        // below one of the cursor's arrival floors. So the range ends at the highest of these.
         Position end = before == null ? null : before.floors().stream().reduce(before.position(), Position::max);
         if (cursor != null && end != null && cursor.position().isAfter(end)) {
             throw Problem.badParameter("before", "the range is inverted: 'before' lies below 'after'");
@@ -49,6 +50,8 @@ public record ReadRange(ReaderPosition readerPosition, Position through, Start s
         Position time = fromMs == null ? null : Position.before(fromMs);
         Position through = Position.min(
                 end == null ? Position.MAX : end.previous(), toMs == null ? Position.MAX : Position.before(toMs));
+        // With both a cursor and a start time, the later one counts. If that is the time, the cursor's arrival floors
+        // still apply, so that the reader gets no provisional event twice.
         if (cursor != null && (time == null || !cursor.position().isBefore(time))) {
             return new ReadRange(ReaderPosition.at(cursor), through, Start.CURSOR);
         }
@@ -62,7 +65,7 @@ public record ReadRange(ReaderPosition readerPosition, Position through, Start s
                         Start.TIME);
     }
 
-    /** See {@link ReadRequest#bounds}. */
+    /** Parses the two ends of a request's range, for callers outside this package. */
     public static ReadRequest.Bounds bounds(ReadRequest request, Generation generation) {
         ReadRange range = of(request, generation);
         Cursor after = new Cursor(generation, range.after(), range.readerPosition.floors());

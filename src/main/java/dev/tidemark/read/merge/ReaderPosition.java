@@ -15,6 +15,9 @@ import java.util.List;
  * The position of a reader that may have received provisional events. The reader has all events up to one position. In
  * each stripe, it also has all events that arrived up to an entry id, the <i>arrival floor</i>. Immutable.
  *
+ * <p>For example, with {@code through} at 100 and a floor at 130, the reader has every event with an id up to 100. It
+ * also has a late event with the id 110 and the entry id 125, but not one with the id 105 and the entry id 140.
+ *
  * @param through position up to which everything has been delivered
  * @param floors arrival floors by stripe; empty for a reader that got no provisional events
  */
@@ -85,6 +88,8 @@ public record ReaderPosition(Position through, List<Position> floors) {
             return List.of();
         }
         byte[][] cursors = new byte[events.size()][];
+        // Go from the last event to the first. The last event's cursor has the full floors. After each event, lower its
+        // stripe's floor to just before its arrival, so that the cursors of earlier events don't cover it.
         List<Position> left = new ArrayList<>(floors);
         for (int i = events.size() - 1; i >= 0; i--) {
             cursors[i] = new Cursor(generation, through, left).bytes();

@@ -26,10 +26,13 @@ public final class ReverseRead implements PagedRead {
     private final StreamSource source;
     private final Position after;
     private final boolean toEarliest;
-    /** The position from which on everything has been read. */
+    /** The position from which on everything has been read. It moves down, towards {@link #after}. */
     private Position before;
 
-    /** The lowest event that was returned; at first the upper bound. */
+    /**
+     * The lowest event that was returned; at first the upper bound. {@link #before} jumps to the range's start when the
+     * archive has nothing more, while this position stays. So {@link #bottom} looks for removed events below it.
+     */
     private Position lowestReturned = Position.MAX;
 
     private boolean started;
@@ -65,6 +68,8 @@ public final class ReverseRead implements PagedRead {
     @Override
     public Future<MergePage> next(int eventsMax, long bytesMax) {
         PageBuilder page = new PageBuilder(eventsMax, bytesMax);
+        // If a source fails after the page has got something, return that much. The position has already moved past
+        // these events, so failing would lose them.
         return fill(page)
                 .recover(failure -> page.isEmpty()
                         ? Future.failedFuture(failure)
@@ -77,6 +82,7 @@ public final class ReverseRead implements PagedRead {
         }
         StreamSnapshot snapshot = source.snapshot();
         Position watermark = source.watermark();
+        // The archive alone is enough only if the rest of the range lies at or below the watermark.
         if (!snapshot.isOpen() && before.isAfter(watermark.next())) {
             return open(page);
         }
@@ -92,7 +98,8 @@ public final class ReverseRead implements PagedRead {
         if (page.isFull()) {
             return Future.succeededFuture(page.falling(MergePage.End.MORE, complete));
         }
-        // Above the start, events are read upwards from memory or the live log. From there down, the archive has them.
+        // Choose the next stretch, from "start" up to "before", which is read upwards from memory or the live log. The
+        // archive takes over below memory's floor or below the watermark, whichever is lower.
         Position archived = snapshot.isOpen() ? Position.min(watermark, snapshot.floor()) : watermark;
         Position start = Position.max(after, Position.max(archived, source.removedThrough()));
         if (snapshot.isOpen() && before.previous().isAfter(snapshot.floor())) {
@@ -100,6 +107,7 @@ public final class ReverseRead implements PagedRead {
             start = Position.max(start, snapshot.floor());
         }
         if (!before.previous().isAfter(start)) {
+            // Nothing is left above the archive.
             return takeArchive(page);
         }
         return startAbove(snapshot, start, page).transform(found -> {
@@ -141,6 +149,8 @@ public final class ReverseRead implements PagedRead {
             boolean full = Slice.count(newest) == page.eventsRoom() || Slice.jsonBytes(newest) >= page.bytesRoom();
             return Future.succeededFuture(full ? newest.get(0).first().previous() : lowest);
         }
+        // Some of the events are only in Redis. List the ids and sizes of each stripe's newest events, and walk down
+        // the merged list until the page would be full. readUp() then reads the events themselves.
         int count = (int) Math.max(1, Math.min(Math.min(LIVE_PAGE, page.eventsRoom()), page.bytesRoom() / eventBytes));
         List<Future<List<Sized>>> newest = new ArrayList<>();
         for (int i = 0; i < snapshot.stripes().size(); i++) {
@@ -186,10 +196,13 @@ public final class ReverseRead implements PagedRead {
     /** Reads upwards from {@code start} to the part that was already returned, and adds those events in reverse. */
     private Future<MergePage> readUp(PageBuilder page, Position start) {
         MergeRead up = new MergeRead(source, ReaderPosition.at(start), /* fromEarliest= */ false, before.previous());
+        // The upward read must get through to "before" in one page, because its newest events are the ones needed. So
+        // allow twice the page's room.
         long bytesMax = 2 * Math.min(Math.max(page.bytesRoom(), LiveLogRead.EVENT_BYTES_GUESSED), Integer.MAX_VALUE);
         return up.next(Integer.MAX_VALUE, bytesMax).compose(found -> {
             if (found.end() == MergePage.End.MORE && Slice.jsonBytes(found.events()) >= bytesMax) {
-                // The range has more bytes than estimated. Leave its older events to the next page.
+                // The stretch has more bytes than estimated, so the read stopped before the newest events. Try again
+                // after the last event that it found. The older events are left to the next page.
                 return readUp(page, nth(found.events(), found.count()));
             }
             if (found.end() != MergePage.End.REACHED) {
@@ -197,7 +210,8 @@ public final class ReverseRead implements PagedRead {
             }
             int surplus = found.count() - page.eventsRoom();
             if (surplus > 0) {
-                // The range has more events than were counted, because a trim removed some from the live log meanwhile.
+                // The stretch has more events than were counted, because a trim removed some from the live log before
+                // the count. Try again without the oldest ones.
                 return readUp(page, nth(found.events(), surplus));
             }
             page.announce(found.gaps());
@@ -225,6 +239,7 @@ public final class ReverseRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         if (!before.previous().isAfter(source.horizon())) {
+            // All events from here down are erased. Skip them; bottom() reports them as a gap.
             lowestReturned = before;
             before = after.next();
             return bottom(page);
@@ -240,6 +255,8 @@ public final class ReverseRead implements PagedRead {
                     Position next = archived.more() ? lowestReturned : after.next();
                     source.countRead(Origin.ARCHIVE, archived.events().count());
                     page.skip(source.skippedBytes() - skippedBefore);
+                    // Report the losses in the stretch that this page has covered, from the archive and from the
+                    // stream's list.
                     page.announce(source.gaps(Position.max(next.previous(), from), before.previous(), archived.gaps()));
                     page.add(archived.events().slice());
                     before = next;
@@ -255,6 +272,7 @@ public final class ReverseRead implements PagedRead {
     /** Ends the read, and reports the older events of the range that were removed with whole files. */
     private Future<MergePage> bottom(PageBuilder page) {
         if (!bottomDone) {
+            // A read to the earliest event expects nothing that retention has pruned, so that part is no gap.
             Position expected = toEarliest ? Position.max(after, source.prunedThrough()) : after;
             page.announce(source.removed(expected, lowestReturned.previous()));
         }

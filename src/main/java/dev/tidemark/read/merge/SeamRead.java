@@ -39,6 +39,7 @@ public final class SeamRead {
         FoldStatus status = folds.apply(source.stream());
         boolean holdsAll = snapshot.floor().equals(Position.ZERO);
         FoldStatus.LiveLog live = liveLog(source.stream(), status);
+        // Redis isn't needed if the live log was measured before, or if memory has every event since the stream began.
         if (live != null || !snapshot.isOpen() || holdsAll) {
             return Future.succeededFuture(of(source, status, live));
         }
@@ -65,9 +66,9 @@ public final class SeamRead {
         StreamSnapshot snapshot = source.snapshot();
         ArchiveReader archive = source.archive();
         Position watermark = archive.watermark();
-        // Every event above the watermark is live. The first entry id from Redis isn't enough, because a late event's
-        // entry id is
-        // above its id.
+        // Find the oldest live event. Without a measurement of the live log, take the oldest event in memory.
+        // With a measurement, take the lower of Redis's first entry id and memory's first event above the watermark.
+        // Redis's id isn't enough, because a late event has an id below its entry id.
         Position first = first(snapshot, live == null ? Position.ZERO : watermark);
         if (live != null && !live.first().equals(Position.ZERO)) {
             first = first.equals(Position.ZERO) ? live.first() : Position.min(live.first(), first);
@@ -105,6 +106,7 @@ public final class SeamRead {
                 Seam.Erased.of(source.stream().erasure()));
     }
 
+    /** Counts the events ever appended. A closed stream has an empty snapshot, so with one stripe, ask its archive. */
     private static long appended(StreamSource source, StreamSnapshot snapshot) {
         return !snapshot.isOpen() && source.stream().stripes() == 1
                 ? source.archive().lastOrdinal(0)
@@ -129,6 +131,7 @@ public final class SeamRead {
 
     /** Estimates the live log's memory: the last value from Redis, plus the payloads appended since. */
     private static long liveBytes(StreamSnapshot snapshot, FoldStatus.@Nullable LiveLog live) {
+        // The newest event at the time of the measurement; null if memory can't locate it, and then nothing is added.
         Position seen = live == null ? Position.ZERO : snapshot.positionOf(live.lastOrdinal());
         return (live == null ? 0 : live.bytes()) + (seen == null ? 0 : snapshot.payloadBytesAfter(seen));
     }
@@ -140,6 +143,7 @@ public final class SeamRead {
     private static Position earliest(StreamSource source, Position firstLive) {
         Position archived = source.earliestArchived();
         Position horizon = source.horizon();
+        // The oldest readable event is usually in the archive. Otherwise it is the first live one that isn't erased.
         return !archived.equals(Position.ZERO)
                 ? archived
                 : horizon.equals(Position.ZERO) ? firstLive : first(source.snapshot(), horizon);
@@ -159,6 +163,7 @@ public final class SeamRead {
             return 0;
         }
         List<Slice> unfolded = snapshot.after(watermark, 1, 1);
+        // The fallback: the oldest unfolded event can't be older than any of these three times.
         long oldestMs = Math.max(Math.max(watermark.ms(), firstLive.ms()), EventId.EPOCH_MS);
         if (snapshot.covers(watermark)) {
             if (snapshot.countAfter(watermark) == 0) {

@@ -117,14 +117,14 @@ public class StreamSource {
         return indexes == null ? new OverhangingLosses.Indexes() : indexes;
     }
 
-    /** See {@link StripeTails#cacheTail}. */
+    /** Offers events from storage to the keeper's memory, so that the next read finds them there. */
     void keep(List<Slice> events) {
         if (keepers != null) {
             keepers.cacheTail(stream, events);
         }
     }
 
-    /** See {@link LiveTail#below}. */
+    /** Tries to read the newest events at or below memory's floor from Redis. Empty if that shortcut doesn't apply. */
     Future<List<Slice>> liveTail(Position floor, int wanted) {
         return liveTail == null ? Future.succeededFuture(List.of()) : liveTail.below(this, floor, wanted);
     }
@@ -155,6 +155,7 @@ public class StreamSource {
         if (depth > 0 && depth <= keptDepth) {
             StripeSnapshot held = stream.snapshot(0);
             Slice last = page.get(page.size() - 1);
+            // The page adjoins memory if it begins at or below memory's floor, and reaches at least up to that floor.
             if (!page.get(0).first().isAfter(held.floor())
                     && last.chunk().ordinal(last.to() - 1) >= held.floorOrdinal()) {
                 keep(page);
@@ -171,7 +172,10 @@ public class StreamSource {
         collected = room;
     }
 
-    /** See {@link Lease#need}. */
+    /**
+     * Grows the read's memory lease to {@code bytes} in total. If the heap has no room, this throws, and
+     * {@link ClientMemory#collect} restarts the read. Does nothing for a read without a lease.
+     */
     void reserve(long bytes) {
         if (collected != null) {
             collected.need(bytes);
@@ -259,8 +263,12 @@ public class StreamSource {
     }
 
     /**
-     * See {@link Losses#between(Position, Position, List)}. While the stream isn't open, its record supplies the losses
-     * that span the archive's end.
+     * Combines the gaps of an archive page with the stream's own list of {@link Losses} between two positions. A loss
+     * that both have is reported once.
+     *
+     * <p>An open stream has that list in its snapshot. If a closed stream is written in id order, its archive is
+     * enough. Otherwise a loss may begin among the archived events and end after them, so that the archive doesn't
+     * record it yet. Such losses are taken from the stream's record, up to the archive's end.
      */
     List<Gap> gaps(Position after, Position through, List<Gap> archived) {
         StreamSnapshot now = snapshot();
@@ -309,9 +317,13 @@ public class StreamSource {
     public Position earliestArchived() {
         Erasure.Horizon erased = stream.erasure().horizon();
         Position stored = archive.earliest();
+        // The archive's first event is right if there is no horizon (its stamp is 0), or if the erased events have
+        // already left the archive.
         if (erased.stamp() == 0 || stored.isAfter(erased.last())) {
             return stored;
         }
+        // The archive still begins with erased events. If it goes on above them, return the first event there. That
+        // event is unknown for a moment after the erasure, and the first possible id stands in for it.
         return watermark().isAfter(erased.last())
                 ? Position.max(erased.next(), EventId.firstAbove(erased.last()))
                 : Position.ZERO;
@@ -323,6 +335,9 @@ public class StreamSource {
         if (erased == 0) {
             return archive.events();
         }
+        // The horizon counts erased events from the stream's very beginning, pruned ones included. So subtract them
+        // from all events ever archived. With 100 ever archived and 30 erased, 70 remain. If retention has pruned 50,
+        // the archive's own count of 50 is the lower one, and applies.
         long ever = archive.count().stripes().values().stream()
                 .mapToLong(stripe -> stripe.uncounted() + stripe.events())
                 .sum();
@@ -338,6 +353,7 @@ public class StreamSource {
         if (horizon.equals(Position.ZERO)) {
             return files;
         }
+        // Join the erased and the pruned part into one gap. Lost files are reported only as far as they lie above it.
         Position expired = files.stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                 .map(Gap::to)
@@ -348,7 +364,7 @@ public class StreamSource {
                 .toList();
     }
 
-    /** See {@link ArchiveReader#eventsThrough}. */
+    /** Counts the events that were ever archived up to {@code event}, which must still exist. */
     public Future<Long> eventsThrough(Position event) {
         return on(archive.isRemote(event.previous()), () -> archive.eventsThrough(event));
     }
@@ -434,6 +450,8 @@ public class StreamSource {
      */
     private <T> Future<T> page(boolean far, long bytes, Callable<T> read) {
         if (far && farWorkers.onlyWaits()) {
+            // These workers are a stand-in that only waits and then fails. The read needs no memory, so it skips the
+            // queue.
             return on(/* far= */ true, read);
         }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;

@@ -86,14 +86,17 @@ public final class TailRead {
             long copiedBytes = Slice.jsonBytes(inMemory.provisional);
             source.reserve(copiedBytes > TailAnswer.SMALL_BYTES_MAX ? copiedBytes : 0);
             events = new ArrayList<>(inMemory.settled);
+            // marked() copies the provisional events, flags them, and gives each a cursor.
             events.addAll(inMemory.end.marked(source.generation(), inMemory.provisional));
         }
         Cursor cursor = inMemory.end.cursor(source.generation());
         int held = Slice.count(events);
         source.countRead(Origin.MEMORY, held);
         int missing = n - held;
-        // If memory's floor is above the frontier, the events between them are neither among the final nor the
-        // provisional ones.
+        // With several stripes, one stripe's memory may begin above the stream's frontier. The code below reads older
+        // events only up to the frontier, and provisional ones come only from above the floor. So events between the
+        // two would be left out, and the tail is incomplete. That doesn't matter if memory had enough events, or if the
+        // tail has no arrival floors, as in the sealed view.
         boolean joins = missing == 0
                 || !inMemory.floor.isAfter(inMemory.end.through())
                 || inMemory.end.floors().isEmpty();
@@ -133,6 +136,8 @@ public final class TailRead {
 
     /** True if the stream has no older events than those in {@code inMemory}. */
     private static boolean holdsAll(StreamSource source, InMemory inMemory) {
+        // Either everything below memory is erased or never existed. Or memory begins with the archive's oldest event,
+        // and the archive has lost nothing that could be older.
         return !inMemory.floor.isAfter(source.horizon())
                 || (!inMemory.settled.isEmpty()
                         && inMemory.settled.get(0).first().equals(source.earliestArchived())
@@ -159,16 +164,19 @@ public final class TailRead {
         if (bytesRoom <= 0) {
             return Future.succeededFuture(new WithOlder(newer, false));
         }
+        // Reserve memory for the buffers that the events so far keep alive, and for one more page.
         source.reserve(Pinned.bytes(newer) + source.memory().pageBytes(PAGE_BYTES));
         return read.next(wanted, Math.min(bytesRoom, PAGE_BYTES))
                 .compose(page -> {
-                    // Retention may overtake the read. The tail then begins after the expired events, so that it has no
-                    // hole.
+                    // Retention may remove older events while they are read. The tail then begins after the expired
+                    // events, so that it has no hole, and the read stops. Such a shorter tail is still complete.
                     Position expired = page.gaps().stream()
                             .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
                             .map(Gap::to)
                             .reduce(Position.ZERO, Position::max);
                     List<Slice> kept = Slice.after(page.events(), expired);
+                    // If more pages may follow, copy the events, so that they don't keep the page's larger buffer
+                    // alive.
                     List<Slice> events = new ArrayList<>(page.count() < wanted ? Pinned.compact(kept) : kept);
                     events.addAll(newer);
                     boolean whole = complete && page.complete() && isWhole(page.gaps());
@@ -183,6 +191,7 @@ public final class TailRead {
                         : Future.succeededFuture(new WithOlder(newer, false)));
     }
 
+    /** True if the gaps are only expired events, which a tail isn't expected to have. */
     private static boolean isWhole(List<Gap> gaps) {
         return gaps.stream().allMatch(gap -> gap.reason() == Gap.Reason.EXPIRED);
     }
@@ -220,6 +229,7 @@ public final class TailRead {
             if (from < slice.to()) {
                 fitting.add(new Slice(slice.chunk(), from, slice.to()));
             }
+            // Stop at the first event that doesn't fit. A smaller, older one would leave a hole in the tail.
             room = from > slice.from() ? 0 : room;
         }
         Collections.reverse(fitting);

@@ -29,6 +29,8 @@ public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
             return new VisibleEvents(events, gaps);
         }
         if (events.get(0).chunk().provisional(events.get(0).from())) {
+            // Provisional events aren't in id order, so no gap can describe the erased ones. All of those become
+            // blanks.
             return new VisibleEvents(erasure.forReader(events), gaps);
         }
         List<Slice> kept = Slice.after(events, erasure.through());
@@ -36,6 +38,8 @@ public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
         if (events.get(0).first().isAfter(erasure.through())) {
             return new VisibleEvents(shown, gaps);
         }
+        // The page begins at or below the horizon, for example because the erasure came during its read. Replace these
+        // events with one gap.
         List<Slice> old = Slice.through(events, erasure.through());
         Gap expired = new Gap(
                 EventId.lastBelow(old.get(0).first()), old.get(old.size() - 1).last(), Gap.Reason.EXPIRED);

@@ -81,8 +81,12 @@ public final class Backup {
         /** The newest record; null if there is none. */
         private ObjectStore.@Nullable Stored record;
 
+        /** Number of stored records, which is also the number in the name of the next one. */
         private long records;
+
+        /** The last event in the stored segments. */
         private Position through = Position.ZERO;
+
         /** The erasure horizon in the record that this run has fetched. */
         private Position erased = Position.ZERO;
     }
@@ -143,7 +147,9 @@ public final class Backup {
                 records.add(RecordText.parse(StreamObjects.text(store, record)));
             }
         }
-        // Journals and streams with a lifetime vanish by themselves, so their absence says nothing about the server.
+        // If the server has none of the backup's streams, this is probably the wrong backup, and marking them all as
+        // deleted would be harmful. Journals and streams with a lifetime vanish by themselves, so their absence alone
+        // says nothing about the server.
         long count = gone.size()
                 - records.stream()
                         .filter(record -> record.id().name().isJournal()
@@ -158,6 +164,7 @@ public final class Backup {
         for (StreamRecord record : records) {
             StreamName name = record.id().name();
             if (name.isJournal() && names.contains(name.owner())) {
+                // The server's list has no journals. If the journal's stream still exists, journal() decides later.
                 journals.computeIfAbsent(name, first -> new ArrayList<>()).add(record);
             } else {
                 storeTombstone(record);
@@ -215,6 +222,7 @@ public final class Backup {
         known.erased = parsed.erasure().through();
         if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
             add(known, StreamObjects.of(stream), record);
+            // The record lists a loss beyond the backup's end, so this run brings a new gap.
             if (parsed.losses().stream().anyMatch(loss -> loss.through().isAfter(known.through))) {
                 withGaps.add(stream.name());
             }
@@ -315,6 +323,7 @@ public final class Backup {
                 checkContinues(stream, checked, file);
                 beforeStoring.run();
                 reportHole(stream, known, checked);
+                // Warn only of a gap that is new to the backup, and that isn't just the erased history.
                 if (gaps.through().isAfter(Position.max(known.through, known.erased))) {
                     withGaps.add(stream.name());
                 }
@@ -359,9 +368,12 @@ public final class Backup {
     private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
         Position end = through(stream);
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        // Nothing to check if the segment's start is unreadable, or if the segment doesn't overlap the backup.
         if (start == null || !start.after().isBefore(end)) {
             return;
         }
+        // Treat the downloaded file as a store with one segment, and look up the backup's last event in it. The cache
+        // has no room (0), and -1 allows events of any stripe.
         SegmentChain.Part only = new SegmentChain.Part(
                 new ObjectStore.Stored(next.name(), Files.size(file)),
                 new StreamObjects.Range(start.after(), next.through(), StreamObjects.EPOCH));
@@ -386,12 +398,14 @@ public final class Backup {
         Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
         AtomicBoolean hasBlocks = new AtomicBoolean();
         segment.each(0, excerpts -> {
+            // Look for compressed blocks of events, until one is found or the backup has their format marker.
             hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts));
             gaps.take(excerpts);
         });
         if (hasBlocks.get()) {
             Path scratch = Files.createTempFile("tidemark", ".json");
             try {
+                // The marker belongs at the top of the backup, also if this is a member's folder.
                 FormatMark.admit(
                         store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
                 isMarked = true;
@@ -409,6 +423,7 @@ public final class Backup {
     private void reportHole(StreamId stream, Known known, Segment next) throws IOException {
         Position end = known.through;
         CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
+        // No hole if the start is unreadable, if this is the stream's first segment, or if the segment adjoins.
         if (start == null || end.equals(Position.ZERO) || !start.after().isAfter(end)) {
             return;
         }

@@ -84,6 +84,7 @@ public final class BackupCheck {
         List<BackedUpStream> streams = new ArrayList<>(new Restore(store, restored -> {})
                 .streams(TierListing.of(store), UnaryOperator.identity(), record -> Long.MAX_VALUE));
         if (only != null) {
+            // A young stream has no folder of its own. Its events are in the shared queue.
             boolean mayBeYoung = streams.stream()
                     .noneMatch(stream -> stream.record().id().name().value().equals(only));
             streams.removeIf(stream -> {
@@ -188,6 +189,8 @@ public final class BackupCheck {
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         CopiedPages pages = new CopiedPages(blocks, id.generation(), -1, segments.through());
         CopiedPages.Start start = Restore.start(store, segments.first());
+        // "events" counts all events in the segments, for the comparison with the archive's own count. "counted" is
+        // only those between begin and cut, for the report.
         long events = 0;
         long counted = 0;
         Position first = Position.ZERO;
@@ -225,11 +228,17 @@ public final class BackupCheck {
                 .toList();
     }
 
+    /**
+     * Compares the number of events that were read with the totals in the segments. Returns a finding if they differ.
+     */
     private List<String> miscounted(SegmentChain segments, CopiedPages.@Nullable Start start, long events)
             throws IOException {
         long before = start == null ? 0 : start.eventsBefore();
+        // The last segment says how many events were ever archived, and the first how many of them came before it. With
+        // 1,000 ever archived and 200 before, 800 must have been read. An unreadable total counts as a match.
         long missing = start == null ? 0 : archived(segments, events + before) - before - events;
-        // The copy may have more events than the count, if the archive has lost some after they were copied.
+        // A negative number means more events than the count. That is right if the archive has lost some after they
+        // were copied, because its count then no longer has them. So allow as many as it records as lost.
         if (missing == 0
                 || (missing < 0
                         && -missing

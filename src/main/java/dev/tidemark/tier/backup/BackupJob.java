@@ -85,6 +85,7 @@ public final class BackupJob {
     }
 
     private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
+        // List all streams as incomplete first, so that even a killed run leaves a warning for a restore.
         UnfinishedRunFile.lacks(store, lacking);
         try {
             for (Listed stream : streams) {
@@ -139,6 +140,7 @@ public final class BackupJob {
             }
             stream.report();
         } else if (failures == failedBefore && listed.members() > 1) {
+            // The copy has failed without counting as a failure, so the stream was deleted during the run.
             backup.spreadIsGone(listed.id());
         }
     }
@@ -201,6 +203,7 @@ public final class BackupJob {
         backup.checkEnd(part.id(), end);
         Backup.Step record = () -> backup.record(part.id(), source.record(part));
         long before = bytesStored;
+        // Fetch segments until the backup reaches the end, or the server has no more. 1 only lets the loop begin.
         long bytes = 1;
         while (bytes > 0 && backup.through(part.id()).isBefore(end)) {
             try {
@@ -212,6 +215,7 @@ public final class BackupJob {
             bytesStored += bytes;
         }
         if (bytesStored == before) {
+            // No segment was stored, so the record wasn't either. The settings may have changed all the same.
             record.run();
         }
         if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
@@ -244,6 +248,7 @@ public final class BackupJob {
             Set<Gap> losses = new LinkedHashSet<>(source.end(member).losses());
             Position last = copy(member, backup.member(i));
             losses.addAll(source.end(member).losses());
+            // Keep only the losses at the member's end. Those that a copied event has followed are in the segments.
             copied.add(new BackupCut.Member(
                     last,
                     losses.stream().filter(loss -> !last.isAfter(loss.to())).toList()));

@@ -49,6 +49,7 @@ record BackupMembers(BackupCut cut, List<Member> members, List<String> damage) {
         if (cut == null || cut.members().size() != members.size()) {
             damage.add("the cut of " + id.name() + " is missing or damaged, so only the events count that all members"
                     + " have passed; the next complete backup mends that");
+            // Fall back to the lowest end of all members, and expect nothing of any single member.
             cut = new BackupCut(
                     members.stream().map(Member::last).reduce(Position.MAX, Position::min),
                     Collections.nCopies(members.size(), new BackupCut.Member(Position.ZERO, List.of())));

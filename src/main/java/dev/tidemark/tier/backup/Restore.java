@@ -175,6 +175,8 @@ public final class Restore {
      */
     public List<StreamRecord> tombstones() {
         Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
+        // Group the records by name, without those that a backup has written. Within a name, a stream is deleted if its
+        // record says so, or if another record replaces it.
         Map<StreamName, List<ObjectStore.Stored>> byName = newestRecords.stream()
                 .filter(object -> StreamObjects.epochOfRecord(object.name()) != StreamObjects.EPOCH)
                 .collect(Collectors.groupingBy(object -> known(object).id().name()));
@@ -226,6 +228,8 @@ public final class Restore {
      */
     public void run(Path root) throws IOException {
         TierListing listing = TierListing.of(store);
+        // First decide which names to restore. An ordinary stream is wanted together with its journals. A spread stream
+        // is restored separately below, so it isn't wanted here itself, but the journals of a whole one are.
         Map<StreamName, StreamRecord> spread = new TreeMap<>();
         Set<StreamName> wanted = new HashSet<>();
         for (BackedUpStream stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
@@ -245,6 +249,7 @@ public final class Restore {
         // A journal's stream may be young, and so have no folder. If there is a shared queue, all journals are
         // restored.
         boolean hasQueue = wanted.contains(StreamName.SHARED_QUEUE);
+        // Unwanted streams are passed off as deleted, which makes this run skip them. MAX_VALUE asks for all events.
         int count = run(
                 root,
                 listing,
@@ -254,6 +259,7 @@ public final class Restore {
                         : record.tombstone(),
                 record -> Long.MAX_VALUE);
         for (StreamRecord record : spread.values()) {
+            // Only the record of a spread stream as a whole has no membership.
             Membership member = record.membership();
             if (member == null) {
                 Restored restored = new SpreadRestore(store, root, record).run();
@@ -302,11 +308,13 @@ public final class Restore {
             try {
                 return run(root, listing, present, neededMs);
             } catch (IOException e) {
+                // If every object of the old listing is still there, no removal can explain the failure.
                 List<ObjectStore.Stored> before = listing.objects();
                 listing = owner.listForRestore();
                 if (new HashSet<>(listing.objects()).containsAll(before)) {
                     throw e;
                 }
+                // Forget the ends of the streams that the failed run has written, because they are written again.
                 ends.keySet()
                         .retainAll(watermarks().keySet().stream()
                                 .map(StreamRecord::id)
@@ -333,6 +341,8 @@ public final class Restore {
         Disk.createDirectories(root);
         removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
+        // An archive asks its clock which roll file an event belongs in. Each rebuild sets that time, so that its files
+        // match the original ones. Streams are rebuilt in parallel, so the time is kept per thread.
         ThreadLocal<Long> foldMs = ThreadLocal.withInitial(() -> 0L);
         int count = withoutJournals(streams);
         AtomicInteger done = new AtomicInteger();
@@ -357,6 +367,7 @@ public final class Restore {
                                     restored.stream(),
                                     archives.stream(stream.record()).count());
                         } else if (restored.last().isBefore(stream.segments().through())) {
+                            // The damage reaches the stream's end: the archive stops before the last segment does.
                             withoutEnd.add(restored.stream());
                         }
                         done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
@@ -441,6 +452,7 @@ public final class Restore {
     public List<BackedUpStream> streams(
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
+        // Sort the listing by the streams' folders. It is in name order, so the last record of a folder is the newest.
         Map<String, List<Part>> parts = new TreeMap<>();
         Map<String, ObjectStore.Stored> records = new HashMap<>();
         Map<String, Position> pruned = new HashMap<>();
@@ -473,8 +485,9 @@ public final class Restore {
                         SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog());
                 Position begin = pruned.getOrDefault(entry.getKey(), Position.ZERO);
                 if (record.id().name().isJournal() && !begin.isBefore(all.through())) {
-                    // A backup was interrupted after it stored a pruning marker, and before the segment that follows
-                    // the marker.
+                    // Pruning never removes a journal's last segment, but here the marker covers all segments. A backup
+                    // was interrupted after it stored the marker, and before the segment that follows it. Use the
+                    // marker before, or the journal would be restored as empty.
                     begin = markBelow(listing, entry.getKey(), all.through());
                 }
                 // A full restore leaves out the leading segments that have only erased events.
@@ -484,6 +497,7 @@ public final class Restore {
                 SegmentChain segments = all.afterPruning(begin);
                 long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
                 Position needed = new Position(Math.max(0, fromMs), 0);
+                // Several generations of a name may be there, if a deletion wasn't recorded. The newest one wins.
                 newest.merge(
                         record.id().name(),
                         new BackedUpStream(record, segments, begin, needed),
@@ -500,6 +514,9 @@ public final class Restore {
      */
     private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
         Position horizon = record.erasure().through();
+        // Search from the end for the newest segment before which everything is erased. Its name shows where the
+        // segment before it ended, and its first block where its own events begin. Both must be at or below the
+        // horizon. With a horizon at 250 and segments that end at 100, 200 and 300, the result is 200.
         for (int i = segments.parts().size() - 1; i >= 0 && !horizon.equals(Position.ZERO); i--) {
             Part part = segments.parts().get(i);
             Position after = part.range().after();
@@ -558,12 +575,14 @@ public final class Restore {
                 new ArchiveRebuild(archives, stream.record(), needed, foldMs),
                 new BackedUpStream(stream.record(), segments, stream.pruned(), needed),
                 taken);
+        // The result stands if there is no earlier segment, or if the first one that was used is intact.
         if (segments.equals(stream.segments())
                 || restored.damage().stream()
                         .noneMatch(what ->
                                 what.startsWith(segments.first().object().name()))) {
             return restored;
         }
+        // Start again at least one segment earlier, and go back by the needed time from there.
         archives.delete(stream.record().id());
         Position earlier =
                 Position.min(segments.skipped(), segments.first().range().after());
@@ -578,6 +597,7 @@ public final class Restore {
             Position at = Position.max(stream.pruned(), stream.segments().skipped());
             for (Part next : stream.segments().parts()) {
                 if (next.range().after().isAfter(at)) {
+                    // A segment is missing here. The totals in the next one show how many events are lost.
                     archive.skip();
                     StreamId id = stream.record().id();
                     damage.add("no segment has the events of " + id.name() + " between " + shown(id, at) + " and "
@@ -624,6 +644,7 @@ public final class Restore {
                     damage.add(why.getMessage());
                 }
             });
+            // If fewer events have come than the segment's totals count, the rest is archived as lost.
             archive.compareWith(segment.end());
         } catch (SegmentCodec.Damaged e) {
             archive.skip();

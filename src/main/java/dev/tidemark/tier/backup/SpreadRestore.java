@@ -75,6 +75,7 @@ final class SpreadRestore {
                 folder, member.store().listing(whole.id()), UnaryOperator.identity(), record -> Long.MAX_VALUE);
         Restore.BackedUpStream backed = member.backed();
         if (backed == null) {
+            // The backup lacks this member. Give it an empty archive, so that its events count as lost below.
             new StreamRecords(folder).create(whole);
         } else {
             erasure = erasure.and(backed.record().erasure());
@@ -84,6 +85,8 @@ final class SpreadRestore {
         StreamArchive archive = archives.stream(backed == null ? whole : backed.record());
         archive.open();
         Position last = archive.watermark();
+        // Collect the losses at the member's end, which its archive can't show. The first is the part that the cut
+        // names and the segments lack. The others were already losses on the server, at the time of the cut.
         List<Gap> losses = new ArrayList<>();
         if (last.isBefore(atCut.last())) {
             losses.add(new Gap(last, atCut.last(), Gap.Reason.LOST));

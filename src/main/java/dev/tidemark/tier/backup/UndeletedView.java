@@ -76,6 +76,7 @@ public final class UndeletedView implements ObjectStore {
             view.bring(view.find(one));
         }
         view.hideCheckpoints(backup);
+        // Do the same in the folder of each member number, until one is empty.
         for (int i = 0; !backup.list(new MemberStore(backup, i).folder(), "", 1).isEmpty(); i++) {
             view.hideCheckpoints(new MemberStore(backup, i));
         }
@@ -130,6 +131,8 @@ public final class UndeletedView implements ObjectStore {
         }
         List<BackupGeneration> all = BackupGeneration.of(backup, name);
         all.stream().filter(other -> !other.equals(stream)).forEach(other -> notes.accept(leftOut(other)));
+        // A journal's record doesn't name the generation of its stream. So assign journals by the time of their
+        // creation: from this stream's creation to that of the next stream with this name.
         int index = all.indexOf(stream);
         // An adopted stream's journal may be older than the stream, because groups outlive a recreation of the key.
         long fromMs = index == 0 || record.id().generation().isAdopted() ? 0 : record.createdMs();
@@ -256,6 +259,7 @@ public final class UndeletedView implements ObjectStore {
                                 && !name.equals(collection.id().name()));
     }
 
+    /** True if the collection still has its copies from the very first one: none was pruned or erased by a horizon. */
     private static boolean hasAllCopies(ObjectStore part, Restore.BackedUpStream collection) throws IOException {
         if (!collection.record().erasure().through().equals(Position.ZERO)) {
             return false;

@@ -30,6 +30,8 @@ final class DueUploads {
     private final long maxLagNs;
     private final int uploadsPerMinute;
     private final NavigableSet<Waiting> lagging;
+
+    /** The next entry's number, which orders entries with the same time. */
     private long numbers;
 
     /** The uploads that the rate limit allows now. Refills with time, up to one minute's worth. */
@@ -47,6 +49,7 @@ final class DueUploads {
         long startNs = clock.monotonicNs();
         countedNs = startNs;
         pausesUntilNs = startNs;
+        // Monotonic times may wrap around, so they are compared as distances from the start.
         lagging = new TreeSet<>(
                 Comparator.comparingLong((Waiting one) -> one.sinceNs - startNs).thenComparingLong(Waiting::number));
     }
@@ -76,6 +79,7 @@ final class DueUploads {
      */
     List<StreamUpload> take(Collection<StreamUpload> visited, boolean everything) {
         long now = clock.monotonicNs();
+        // Refill the allowance for the time since the last call. 60e9 is a minute in nanoseconds.
         uploadsLeft = Math.min(uploadsPerMinute, uploadsLeft + (now - countedNs) / 60e9 * uploadsPerMinute);
         countedNs = now;
         Set<StreamUpload> due = new LinkedHashSet<>();
@@ -86,7 +90,8 @@ final class DueUploads {
                     .filter(stream -> stream.behindSinceNs != 0 && stream.isUrgent())
                     .forEach(due::add);
         }
-        // Unless everything is due or uploads pause, addOld() adds the streams that have waited too long.
+        // Unless everything is due or uploads pause, addOld() adds the streams that have waited too long. It returns
+        // false if the rate limit has held some back, which health then reports as the reason for a lag.
         metrics.limited(!everything && now - pausesUntilNs >= 0 && !addOld(due, now));
         List<StreamUpload> sorted = new ArrayList<>(due);
         sorted.sort(Comparator.comparingInt((StreamUpload stream) -> stream.failed)
@@ -96,6 +101,7 @@ final class DueUploads {
 
     /** Adds the streams that have waited for too long. False if the limit has left some out. */
     private boolean addOld(Set<StreamUpload> due, long now) {
+        // Streams that keep failing are the oldest, and would use up the allowance. So they get only what is left.
         List<StreamUpload> failing = new ArrayList<>();
         for (Waiting next : lagging) {
             if (now - next.sinceNs < maxLagNs) {
@@ -116,6 +122,9 @@ final class DueUploads {
         return true;
     }
 
+    /**
+     * Makes a stream due if the rate limit allows. A stream that is due already costs nothing. True if it is due now.
+     */
     private boolean add(StreamUpload stream, Set<StreamUpload> due) {
         if (uploadsLeft >= 1 && due.add(stream)) {
             uploadsLeft--;

@@ -59,6 +59,8 @@ final class SegmentRetention {
                 && stream.erased().equals(Position.ZERO)) {
             return 0;
         }
+        // Segments up to here may go. An ordinary stream keeps all that the local disk still has, and all that a
+        // collection needs after its checkpoint.
         Position bound = isHidden ? stream.cut() : Position.min(localBegin, stream.prunable());
         long neededFromMs = segments.through().ms() - Restore.neededMs(stream.settings());
         // The oldest segments that may go at all: never the last one, nor one above the bound, nor one that a start
@@ -68,9 +70,11 @@ final class SegmentRetention {
                 .map(part -> part.range().through())
                 .takeWhile(last -> !last.isAfter(bound) && last.ms() <= neededFromMs)
                 .count();
+        // Remove nothing while the clock can't be trusted, because ages would be wrong.
         if (free == 0 || !clock.trouble().isEmpty()) {
             return 0;
         }
+        // overLimits() sets this field if it needs a foot that isn't read yet. Its result is then discarded.
         unread = null;
         int gone = isHidden ? free : overLimits(stream, segments, free);
         // Segments with only erased events go too.
@@ -92,15 +96,19 @@ final class SegmentRetention {
         long oldestMs = settings.archiveMaxAgeMs() == Units.NONE ? 0 : clock.retentionMs() - settings.archiveMaxAgeMs();
         long bytes = segments.bytes();
         int gone = 0;
+        // Each iteration looks at the segments of one roll file, from "gone" up to "end", and removes all or none.
         while (gone < free && unread == null) {
             int file = file(rule, parts, gone);
             int end = gone + 1;
             while (end < free && unread == null && file(rule, parts, end) <= file) {
                 end++;
             }
+            // They go if the copy is still too large, if the stream's cut covers the first of them, or if the file is
+            // too old.
             boolean isOver = bytes > settings.ownArchiveMaxBytes()
                     || !parts.get(gone).range().through().isAfter(stream.cut())
                     || rule.newestMs(file, parts.get(end - 1).range().through()) < oldestMs;
+            // The segments of the newest roll file always stay.
             if (!isOver || file >= file(rule, parts, parts.size() - 1)) {
                 break;
             }
@@ -111,7 +119,14 @@ final class SegmentRetention {
         return gone;
     }
 
-    /** The roll file of a segment's last event. In an adopted stream that is the next readable foot's file, which is never an earlier one. */
+    /**
+     * The roll file of a segment's last event. Usually the event's id shows that.
+     *
+     * <p>An adopted stream's ids needn't be times, so its file is read from a foot. A foot names the file in which its
+     * segment's last block begins, which may be too early for the last event. So the foot of the next segment is used,
+     * or of a later one if that is damaged. The result may be too late, which only keeps a segment longer. If that foot
+     * isn't cached, this method sets {@link #unread}.
+     */
     private int file(FileRule rule, List<SegmentChain.Part> parts, int index) {
         if (rule.idsTellTime()) {
             return rule.fileOf(parts.get(index).range().through());

@@ -39,6 +39,7 @@ public final class ShardRecords {
     /** The present record of a stream that the tier has. */
     public StreamRecord present(StreamRecord inTier) {
 
+        // A deletion on either side wins. Otherwise the higher revision does, and Redis's record if they are equal.
         StreamRecord present = known.computeIfPresent(inTier.id(), (id, inRedis) -> {
             if (inTier.deleted() || inRedis.deleted()) {
                 return tombstone(inRedis);
@@ -55,6 +56,9 @@ public final class ShardRecords {
      */
     public List<StreamRecord> rest(Predicate<StreamId> isRestored, ObjectStore store) throws IOException {
         List<StreamRecord> rest = new ArrayList<>();
+        // Redis lists these streams, and the tier has no copy. Either a stream is new, or it was deleted and Redis has
+        // gone back since. A tombstone in the tier decides. For a member that replaces a lost one, only the tombstones
+        // since its creation count.
         ParallelRequests.run(
                 store,
                 known.values().stream()

@@ -79,6 +79,7 @@ final class StreamUpload {
 
     // ---- without I/O
 
+    /** True if old local files may be removed for good: by retention, after a journal's snapshot, or by an erasure. */
     private boolean filesExpire() {
         return source.settings().prunesArchive()
                 || id().name().isJournal()
@@ -97,6 +98,7 @@ final class StreamUpload {
                     && objects.expired(source, retention) == 0
                     && !objects.lacksStart(id(), archive(), filesLeave || filesExpire());
         } catch (RuntimeException gone) {
+            // The stream was just deleted, so there is nothing to do.
             return true;
         }
     }
@@ -135,10 +137,12 @@ final class StreamUpload {
 
     /** Records that the segment of {@link #storeSegment}, which began at {@code beganNs}, is confirmed. */
     void confirmed(long beganNs) {
+        // A turn has a fixed goal, turnEnd. It goes on if it has made progress and hasn't reached that yet.
         goesOn = stored != null && turnEnd.isAfter(objects.through(id()));
         stored = null;
         if (!goesOn) {
-            // Any events that the tier still lacks were archived during this turn.
+            // Any events that the tier still lacks were archived during this turn, so their wait counts from here. If
+            // there are none, the next compare() resets this to 0. The lowest bit keeps the time from being 0.
             behindSinceNs = beganNs | 1;
         }
     }
@@ -148,6 +152,7 @@ final class StreamUpload {
     /** Opens the archive, stores changed settings, prunes, and reads where the copy begins, each if needed. */
     void settle() throws IOException {
         ArchiveReader archive = archive();
+        // These steps run once, when this server first meets the stream.
         if (!known) {
             archive.open();
             objects.forgetDamagedEnd(id(), archive);
@@ -155,9 +160,13 @@ final class StreamUpload {
             if (id().name().isShared()) {
                 objects.reportOtherQueues(id());
             }
+            // Without a copy, all local bytes count as new. With one, assume that it has what is on the disk now.
             bytesThen = objects.through(id()).equals(Position.ZERO) ? 0 : archive.bytes();
         }
         if (!isRecorded()) {
+            // Store the record now if it has changed while this server ran, or if the tier has none. A record from an
+            // earlier server is nearly always up to date, and comparing it takes a request for each stream. So that is
+            // left to later rounds.
             if (recorded != null || !objects.records.has(id())) {
                 storeRecord();
             } else {
@@ -166,6 +175,7 @@ final class StreamUpload {
             recorded = source.settings();
             recordedRevision = source.revision();
         }
+        // Apply retention to the segments. Only removals by the stream's limits are reported.
         long prunedBytes = objects.prune(source, retention);
         if (prunedBytes > 0 && source.settings().prunesArchive()) {
             pruned.accept(id(), prunedBytes);

@@ -93,7 +93,7 @@ public final class Tier {
         return objects.records.streams();
     }
 
-    /** See {@link TierOwner#newestUploaded}; as it was when the tier was listed. */
+    /** The newest event that this data directory, or a copy of it, had uploaded when the tier was listed. */
     public Position newestAtStart() {
         return objects.newestUploaded;
     }

@@ -65,6 +65,7 @@ final class TierDeletions {
 
     /** Deletes {@code last} once all the others are gone, and then calls {@code done}. Any thread. */
     void inOrder(List<String> others, String last, Runnable done) {
+        // The extra count is for the call at the end, which queues "last" at once if there are no others.
         AtomicInteger left = new AtomicInteger(others.size() + 1);
         Runnable oneLess = () -> {
             if (left.decrementAndGet() == 0) {
@@ -95,6 +96,7 @@ final class TierDeletions {
             }
             int laterBefore = later.size();
             ParallelRequests.run(store, wave, this::attempt, this::ended);
+            // The whole batch has failed, so the store is probably unreachable. Leave the rest to a later call.
             if (later.size() - laterBefore == wave.size()) {
                 return false;
             }

@@ -86,7 +86,10 @@ class TierObjects {
     /** The folders of the shared queues that the tier had at the start. */
     private volatile List<String> queues = List.of();
 
-    /** See {@link TierOwner#newestUploaded}; as it was at the start. */
+    /**
+     * The newest event that this data directory had uploaded before this start. A directory that lacks this event is an
+     * older copy of itself.
+     */
     volatile Position newestUploaded = Position.ZERO;
     /** The newest segment of each stream, as far as this server has stored or read it. */
     private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
@@ -101,7 +104,9 @@ class TierObjects {
 
     /** A segment that is stored, but doesn't count before {@link #confirm}. */
     static final class Unconfirmed {
+        /** The stream that the segment belongs to. */
         private final StreamObjects objects;
+
         private final Foot foot;
         /** True if the segments that it replaces have only expired events, which nobody reads, and which may be erased. */
         private boolean replacesExpired;
@@ -114,7 +119,7 @@ class TierObjects {
 
     /**
      * @param data the data directory
-     * @param youngFormat see {@link TierUpload.Sources#format}
+     * @param youngFormat returns the newest stored format that the streams in the shared queue may have
      */
     TierObjects(
             ObjectStore store,
@@ -170,6 +175,9 @@ class TierObjects {
         }
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
+            // Choose the segments that make up the stream's copy, and queue the others for deletion. A segment below
+            // the pruning marker goes at once. One that the copy covers was replaced, and goes after a delay, because a
+            // reader may still use it. Any other one stays, because it may have events that the copy lacks.
             SegmentChain segments =
                     SegmentChain.of(all, owner.isOfCluster()).afterPruning(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
@@ -231,15 +239,18 @@ class TierObjects {
                     stream.generation().idText(unbroken.through()));
             index.put(objects, new Copied(unbroken, unbroken.isEmpty() ? null : copied.start()));
         }
+        // Events that have left the disk can't be uploaded any more, so the safe mark doesn't wait for them.
         return index.safe(stream, Position.max(begin, unbroken.through()));
     }
 
     /**
-     * Forgets the newest segments if the archive lacks their events because they can't be read. Redis may still have these events, which must
-     * be uploaded again before they are trimmed.
+     * Forgets damaged segments at the end of the copy. A start from the tier can't restore the events of such a
+     * segment, so the local archive ends before it. Redis may still have these events. If the segment counted, they
+     * would look uploaded, and be trimmed. Without it, they are folded and uploaded again first.
      */
     void forgetDamagedEnd(StreamId stream, ArchiveReader archive) throws IOException {
         SegmentChain segments = index.of(stream).segments();
+        // Only a segment that lies entirely above the local archive's end is suspect.
         if (!segments.isEmpty() && !segments.last().range().after().isBefore(archive.readableThrough())) {
             try {
                 Segment.open(store, segments.last().object()).checkHead();
@@ -280,6 +291,7 @@ class TierObjects {
     @Nullable
     Unconfirmed storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
             throws IOException {
+        // Local files may be removed while the segment is packed, which makes storeNext() give up. Try again then.
         while (true) {
             Position begin = localBegin(archive);
             Unconfirmed stored = storeNext(stream, settings, archive, begin, awaited);
@@ -296,8 +308,9 @@ class TierObjects {
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
         if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
-            // Retention has pruned events while the tier was unreachable. The copy can have no hole, so one segment
-            // replaces all.
+            // Retention has pruned events while the tier was unreachable, so the local files begin after the copy's
+            // end. The copy can have no hole. So begin it anew: one segment from the start of the local files replaces
+            // all old ones, whose events have expired too. The copy's start must then be read again (null).
             index.put(objects, new Copied(segments, null));
             Unconfirmed only = storeFrom(objects, settings, archive, begin, SegmentChain.EMPTY, Position.ZERO);
             if (only != null) {
@@ -305,6 +318,10 @@ class TierObjects {
             }
             return only;
         }
+        // Try to replace a small newest segment with a longer one, which keeps the number of objects low. The old and
+        // the new events must be allowed to share a segment, because a segment expires as a whole. With daily files
+        // that is checked here. With long files storeFrom() ends the segment at the right place. An adopted stream's
+        // ids needn't be times, so they aren't compared.
         if (!segments.isEmpty()
                 && (stream.generation().isAdopted()
                         // A young stream's move to its folder may bring events of two long files at once. storeFrom()
@@ -325,6 +342,7 @@ class TierObjects {
             // The rewrite has added nothing. Mark the segment as full, so that it isn't tried again.
             feet.put(objects, new Foot(segments.last(), 0, 0, true));
         }
+        // The usual case: a new segment that begins where the copy ends.
         return storeFrom(objects, settings, archive, begin, segments, segments.through());
     }
 
@@ -342,6 +360,7 @@ class TierObjects {
         if (bounds.allowsLongFiles()) {
             return bounds.spanEnd(event);
         }
+        // The period is a day, or the greatest age of events if that is shorter. Round up to its next multiple.
         long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
         return Position.before((event.ms() / spanMs + 1) * spanMs);
     }
@@ -383,11 +402,16 @@ class TierObjects {
                 Segment segment = Segment.open(store, newest.object());
                 foot = new Foot(newest, segment.checkpointBytes(), ArchiveCopy.lost(segment.end()), false);
             }
+            // Every segment ends with a checkpoint of the producers, which a rewrite replaces instead of adding
+            // another. So a segment with a large checkpoint counts as small for longer.
+            // If the archive has lost events since the segment was stored, the segment may be their only copy. A
+            // rewrite would replace them with a gap.
             return !foot.full()
                     && newest.object().bytes() < smallBytes + 2 * foot.checkpointBytes()
                     && now.missing() == 0
                     && foot.lost() == now.lost();
         } catch (SegmentCodec.Damaged e) {
+            // The foot is damaged, so its facts are unknown. The size alone decides.
             return newest.object().bytes() < smallBytes;
         } catch (IOException e) {
             // A large segment may be in cold storage, and isn't needed.
@@ -413,8 +437,10 @@ class TierObjects {
         Path file = writer.scratch();
         try {
             ArchiveCopy copy = archive.copy(after);
+            // Make the copy watch for the last event that the tier has, for hasAllOfEarlier() below.
             copy.follow(segments.through());
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
+            // Erased events are uploaded as blanks.
             copy.blank(erasure);
             if (settings.archiveMaxAgeMs() != Units.NONE) {
                 // A young stream's move to its folder, or an import, brings many days at once. End the segment early,
@@ -430,16 +456,21 @@ class TierObjects {
                     out.write(piece);
                 }
             }
+            // Give up in the three cases that the comment of this method names, in that order.
             boolean replaces = after.isBefore(segments.through());
             if (!packer.through().isAfter(segments.through())
                     || (replaces && !copy.hasAllOfEarlier())
                     || localBegin(archive).isAfter(Position.max(begin, after))) {
                 return null;
             }
+            // The segment's name also says for which erasures it has blanks.
             StreamObjects.Range range =
                     new StreamObjects.Range(after, packer.through(), writer.epoch()).blanked(erasure);
             ObjectStore.Stored stored = new ObjectStore.Stored(objects.segment(range), Files.size(file));
-            // The shared queue may have begun a newer format since its record was stored.
+            // The store must have the marker of a format before any object in that format. Take the highest that
+            // applies. Compressed blocks need one. So do blanks, whose format the stream's record shows. The shared
+            // queue needs that of its own record, and that of the young streams in it, which may have risen since the
+            // record was stored.
             boolean isQueue = StreamObjects.isOfQueue(objects.folder());
             int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
             writer.admit(Math.max(Math.max(packer.format(), ofRecord), isQueue ? youngFormat.getAsInt() : 1));
@@ -478,6 +509,7 @@ class TierObjects {
         index.put(objects, new Copied(segments, before.start()));
         feet.put(objects, foot);
         metrics.stored(foot.part().object().bytes());
+        // The new segment is the last of the chain. All old segments from its index on were replaced by it.
         List<Part> old = before.segments().parts();
         for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
             deletions.afterReaders(replaced.object().name());
@@ -516,6 +548,8 @@ class TierObjects {
     void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave, boolean filesExpire)
             throws IOException {
         if (lacksStart(stream, archive, filesLeave || filesExpire)) {
+            // The local disk lacks events that the tier keeps, or soon will. Record that, so that a start without the
+            // tier is refused. Files that only expire don't count, because the tier removes their events too.
             if (lacksStart(stream, archive, filesLeave) && !Files.exists(needed)) {
                 Files.writeString(needed, "Older events of this server are only in the tier (tier.url).\n");
             }
@@ -524,6 +558,7 @@ class TierObjects {
         }
     }
 
+    /** Reads from the first segment where the copy begins. If that is damaged, the segment's name gives an estimate. */
     private CopiedPages.Start start(SegmentChain segments) throws IOException {
         Position after = segments.first().range().after();
         CopiedPages.Start start = null;
@@ -540,7 +575,10 @@ class TierObjects {
         return new SegmentRetention(store, clock);
     }
 
-    /** See {@link SegmentRetention#expired}. */
+    /**
+     * The number of the oldest segments that retention removes now, or {@link SegmentRetention#UNDECIDED} if a foot
+     * must be read first. Doesn't block.
+     */
     int expired(TierUpload.Source source, SegmentRetention retention) {
         return retention.expired(
                 source,
@@ -562,6 +600,7 @@ class TierObjects {
             SegmentChain segments = index.of(objects).segments();
             SegmentChain left = segments.from(gone);
             bytes = segments.bytes() - left.bytes();
+            // Store the pruning marker before any deletion. Without it, missing segments would look like a loss.
             String marker = objects.pruned(left.skipped());
             writer.putText(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
@@ -571,6 +610,7 @@ class TierObjects {
             if (stream.name().isShared()) {
                 deleteReplaced(objects, left.skipped());
             }
+            // Only the highest marker counts, so the older ones can go.
             for (ObjectStore.Stored older : store.list(objects.pruned())) {
                 if (older.name().compareTo(marker) < 0) {
                     deletions.soon(older.name());

@@ -83,6 +83,7 @@ final class TierRecords {
                     ? record.digest()
                     : UUID.nameUUIDFromBytes(store.get(object.name(), 0, (int) object.bytes()));
         } catch (IOException e) {
+            // The failure is real if the object is still listed.
             if (store.list(StreamObjects.folderOf(object.name())).contains(object)) {
                 throw e;
             }
@@ -101,6 +102,7 @@ final class TierRecords {
             return;
         }
         StreamObjects objects = StreamObjects.of(stream);
+        // Replace the record with a tombstone (deleted = true), unless the tier never had the stream.
         String last = has(stream) ? store(stream, RecordText.file(new StreamRecord(stream, Map.of(), 0, true))) : null;
         if (lasting != null) {
             lasting.add(stream);

@@ -35,6 +35,7 @@ public final class TierSweep {
 
     /** The stream's current segments that may have erased payloads. Any thread; doesn't block. */
     public List<SegmentChain.Part> unswept(StreamId stream, Erasure erasure) {
+        // A segment needs a sweep if applying the erasures would change the stamp in its name.
         return index.of(stream).segments().parts().stream()
                 .filter(part -> !part.range().blanked(erasure).equals(part.range()))
                 .toList();
@@ -56,6 +57,7 @@ public final class TierSweep {
             objects.store().delete(stored.name());
             throw differs;
         }
+        // Like any new segment, the copy counts only if this server still owns the tier after storing it.
         objects.check.now();
         TierIndex.Copied before = index.of(stream);
         index.put(
@@ -89,6 +91,7 @@ public final class TierSweep {
         String left = "";
         for (SegmentChain.Part part : list(stream)) {
             StreamObjects.Range range = part.range();
+            // The segment has no erased events, or has blanks for them already.
             if (range.blanked(erasure).equals(range)) {
                 continue;
             }

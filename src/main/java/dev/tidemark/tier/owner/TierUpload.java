@@ -81,10 +81,16 @@ public final class TierUpload {
     /** Streams that the next round checks in any case, because they have work left or their last step has failed. */
     private final Set<StreamUpload> toRecheck = new LinkedHashSet<>();
 
-    /** See {@link StreamUpload#uncompared}. */
+    /**
+     * Streams whose record in the tier is from an earlier server, and wasn't compared with the local one yet. Each
+     * round compares a few of them.
+     */
     private final Set<StreamUpload> uncompared = new LinkedHashSet<>();
 
-    /** Deleted streams that lack their tombstones. */
+    /**
+     * Deleted streams that lack their tombstones. A round buries them, and then forgets them. Callers of {@link #bury}
+     * and {@link #remove} name their streams themselves.
+     */
     private final Set<StreamId> gone = new LinkedHashSet<>();
 
     /** Deleted streams that have their tombstones, until {@link #remove} has reported that nothing else is left. */
@@ -110,7 +116,7 @@ public final class TierUpload {
      * @param revision of its record, which may change without its settings
      * @param cut segments up to here are removed; see {@link dev.tidemark.stream.ArchiveCut}
      * @param awaited events up to here are uploaded in the next round
-     * @param prunable see {@link dev.tidemark.stream.LiveStream#prunableThrough}
+     * @param prunable no segment above this position is removed, because a collection still needs those events
      * @param erased the erasure horizon
      */
     public record Source(
@@ -258,6 +264,7 @@ public final class TierUpload {
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
                 objects.check.now();
+                // One turn for each stream (everything = false), and a client is waiting (awaited = true).
                 upload(behind, false, true);
             }
             throwIfAnyFailed();
@@ -296,6 +303,7 @@ public final class TierUpload {
             Position end = queue.archive().get().readableThrough();
             if (end.isAfter(objects.through(queue.id()))) {
                 objects.check.now();
+                // As many segments as it takes (everything = true), and a client is waiting (awaited = true).
                 upload(checkSources(List.of(queue)), true, true);
                 if (!has(queue.id(), end)) {
                     throwIfAnyFailed();
@@ -305,7 +313,7 @@ public final class TierUpload {
         }
     }
 
-    /** See {@link Tombstones#sweepIfDue}. */
+    /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
     public void sweepTombstones(long keptMs) throws IOException {
         objects.tombstones.sweepIfDue(keptMs);
     }
@@ -342,6 +350,7 @@ public final class TierUpload {
         if (stopped) {
             return;
         }
+        // Start the timer after which a silent tier counts as unreachable. The finally block stops it.
         metrics.asks(true);
         try {
             failures.clear();
@@ -352,13 +361,16 @@ public final class TierUpload {
             visit.idle.forEach(this::forgetIdle);
             visit.present.forEach(this::add);
             load();
+            // Idle streams are in no visit. So look once for those whose folders the tier lacks.
             if (!knowsIdle) {
                 sources.lacking().forEach(this::add);
                 knowsIdle = true;
             }
+            // Compare the changed streams with the tier, and pick those that are due for an upload.
             List<StreamUpload> some = due.take(checkUploads(List.copyOf(toRecheck)), everything);
             toRecheck.addAll(some);
             due.reportLag();
+            // Find out about a successor before a large upload, and otherwise once a minute.
             if (everything && !some.isEmpty()) {
                 objects.check.now();
             }
@@ -367,11 +379,12 @@ public final class TierUpload {
             List<StreamId> deleted = List.copyOf(gone);
             bury(deleted);
             gone.clear();
+            // Nobody will call remove() for these streams, so don't remember them as buried.
             deleted.forEach(buried::remove);
             // Keep only the streams that have failed, have work left, or must be uploaded in the next round.
             toRecheck.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
-            // The first round skips this work, because clients wait for it.
+            // The first round with streams skips these two background jobs, because clients wait for that round.
             if (!first && !stopped) {
                 compareRecords();
                 var unusedMore = objects.deletions.turn();
@@ -407,13 +420,15 @@ public final class TierUpload {
         try {
             step.run(stream);
             stream.failed = 0;
+            // The tier has responded, so restart the timer after which it counts as unreachable.
             metrics.asks(true);
             return Optional.of(stream);
         } catch (IOException e) {
             stream.failed++;
             failures.add(e);
         } catch (RuntimeException e) {
-            // The stream was just deleted, or its files can't be read, which the fold reports.
+            // The stream was just deleted, or its files can't be read, which the fold reports. Warn only if an opened
+            // archive has events waiting. A Problem means that the stream is gone.
             Level level =
                     stream.known && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
             LOG.atLevel(level).log("{} can't be copied to the tier now: {}", stream.id(), e.getMessage());
@@ -443,6 +458,11 @@ public final class TierUpload {
         return stream;
     }
 
+    /**
+     * Brings the state of these streams up to date, and returns the same list. A stream is <i>settled</i> if its
+     * archive is open, its record stored, nothing is to be pruned, and the start of its copy is known if needed. Such a
+     * stream needs no request. All others are settled first, in parallel.
+     */
     private List<StreamUpload> checkUploads(List<StreamUpload> all) throws IOException {
         List<StreamUpload> unsettled = new ArrayList<>();
         for (StreamUpload stream : all) {
@@ -452,7 +472,8 @@ public final class TierUpload {
                 unsettled.add(stream);
             }
         }
-        // These streams are about to write to the tier, so check the ownership first.
+        // Check the ownership before anything is written. That is skipped if all these streams are only being met for
+        // the first time, and the tier has their records, as after a start.
         if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
             objects.check.now();
         }
@@ -498,6 +519,8 @@ public final class TierUpload {
         for (boolean large : List.of(false, true)) {
             List<StreamUpload> all = bySize.getOrDefault(large, List.of());
             int atOnce = large ? ParallelRequests.LARGE_THREADS : CONFIRMED_MAX;
+            // Take the streams in batches. Each pass of the inner loop stores one segment for every stream of the batch
+            // that has more, and confirms them all with one check of the ownership.
             for (int from = 0; from < all.size(); from += atOnce) {
                 List<StreamUpload> left = all.subList(from, Math.min(all.size(), from + atOnce));
                 int size = left.size();
@@ -520,6 +543,7 @@ public final class TierUpload {
                 .map(stream -> stream.stored)
                 .filter(Objects::nonNull)
                 .toList());
+        // A new segment may let an old one expire, or give a stream its first copy, whose start must be read.
         var unused = each(good.stream().filter(stream -> !stream.isSettled()).toList(), StreamUpload::settle);
         for (StreamUpload stream : good) {
             stream.confirmed(beganNs);

@@ -106,6 +106,8 @@ final class TieredArchive implements ArchiveReader {
         boolean isLoaded = index.isLoaded();
         Copied copied = index.of(stream);
         boolean continues = continues(copied, localBegin);
+        // Without files gone from the disk, nothing is unknown. Otherwise the tier must have been listed, and the start
+        // of a copy that has those events must have been read.
         return new Older(
                 !localBegin.equals(Position.ZERO) && (!isLoaded || (continues && copied.start() == null)),
                 continues ? copied : null);
@@ -173,9 +175,12 @@ final class TieredArchive implements ArchiveReader {
     private long events(Position begin) {
         Older older = older(begin);
         CopiedPages.Start start = older.start();
+        // The tier adds nothing, so the local count is right.
         if (start == null && !older.isUnknown()) {
             return local.events();
         }
+        // The local totals count every event ever archived. Subtract those before the copy's start, and those whose
+        // files were lost.
         long before = start == null ? 0 : start.eventsBefore();
         ArchiveCount count = local.count();
         long all = count.stripes().values().stream()
@@ -197,11 +202,14 @@ final class TieredArchive implements ArchiveReader {
         Older older = older(begin);
         CopiedPages.Start start = older.start();
         if (older.isUnknown()) {
+            // Claim no removal, or a reader would get a gap. Its read then goes on to the tier, and fails there for
+            // now.
             return List.of();
         }
         if (start == null) {
             return local.removed();
         }
+        // With the tier, only the events before the copy's start are gone.
         return start.after().equals(Position.ZERO)
                 ? List.of()
                 : List.of(new Gap(Position.ZERO, start.after(), Gap.Reason.EXPIRED));
@@ -259,7 +267,8 @@ final class TieredArchive implements ArchiveReader {
     @Override
     public boolean isRemote(Position before, Position from) {
         Position begin = localBegin();
-        // A page that finds a local event ends with the local files.
+        // A falling read goes to the tier only if its range reaches below the local files, and has no local event. A
+        // page that finds a local event ends with the local files.
         return !begin.equals(Position.ZERO)
                 && !from.isAfter(begin)
                 && (local.events() == 0 || !before.isAfter(local.earliest()));
@@ -276,6 +285,7 @@ final class TieredArchive implements ArchiveReader {
             try {
                 return withBegin(from);
             } catch (ArchiveException e) {
+                // Retry only if the index shows a cause: pruning moves skipped(), and a sweep changes the stamps.
                 SegmentChain now = index.of(stream).segments();
                 if (before.skipped().equals(now.skipped()) && stamps(before) == stamps(now)) {
                     throw e;
@@ -294,6 +304,7 @@ final class TieredArchive implements ArchiveReader {
         return read(begin -> forward(begin, after, through, eventsMax, bytesMax, sieve));
     }
 
+    /** Reads a rising page from one source: from the tier up to {@code begin}, and from the local files after it. */
     private ArchivePage forward(
             Position begin, Position after, Position through, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         CopiedPages copied = after.isBefore(begin) ? copied(begin) : null;
@@ -302,11 +313,14 @@ final class TieredArchive implements ArchiveReader {
         }
         Position limit = Position.min(through, begin);
         ArchivePage older = copied.read(after, limit, eventsMax, bytesMax, sieve);
+        // The copy may end before the local files begin, if files were lost before their upload.
         ArchivePage page = older.more() ? older : withLostFiles(older, copied, after, limit);
         boolean goesOn = Position.min(through, readableThrough()).isAfter(begin);
         if (page.more() || !goesOn) {
             return page;
         }
+        // The tier's part of the range is done, and the local files have more. Return the tier's page and say that more
+        // follows. If that page is empty, read the local files at once.
         return page.events().count() == 0 && page.gaps().isEmpty()
                 ? local.read(begin, through, eventsMax, bytesMax, sieve)
                 : new ArchivePage(page.events(), page.gaps(), true);
@@ -322,6 +336,7 @@ final class TieredArchive implements ArchiveReader {
         return read(begin -> reverse(begin, before, from, eventsMax, bytesMax, sieve));
     }
 
+    /** Reads a falling page from one source: from the local files down to {@code begin}, and then from the tier. */
     private ArchivePage reverse(
             Position begin, Position before, Position from, int eventsMax, int bytesMax, @Nullable Sieve sieve) {
         if (begin.equals(Position.ZERO) || from.isAfter(begin)) {
@@ -334,8 +349,10 @@ final class TieredArchive implements ArchiveReader {
             return newer;
         }
         if (newer.events().count() > 0) {
+            // The local part is done. The tier's events come on the next page, so that a page never mixes the two.
             return new ArchivePage(newer.events(), newer.gaps(), hasOlder(begin, from));
         }
+        // The local files have no event in the range, at most gaps. Read the tier, and keep those gaps.
         CopiedPages copied = copied(begin);
         if (copied == null) {
             return local.readReverse(before, from, eventsMax, bytesMax, sieve);
@@ -348,6 +365,7 @@ final class TieredArchive implements ArchiveReader {
         return new ArchivePage(older.events(), gaps, older.more());
     }
 
+    /** True if a falling read down to {@code from} must continue below the local files, or might have to. */
     private boolean hasOlder(Position localBegin, Position from) {
         Older older = older(localBegin);
         return older.isUnknown() || (older.start() != null && !from.isAfter(localBegin));

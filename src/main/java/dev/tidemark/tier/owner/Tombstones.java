@@ -60,6 +60,7 @@ public final class Tombstones {
      * @param sinceMs earlier deletions don't count
      */
     static boolean has(ObjectStore store, StreamId stream, long sinceMs) throws IOException {
+        // A tombstone of an older release has no time in its name, and always counts.
         return store.list(folderOf(stream)).stream()
                 .map(object -> TIMED.matcher(object.name()))
                 .anyMatch(timed -> !timed.matches() || Long.parseLong(timed.group(1)) >= sinceMs);
@@ -94,6 +95,7 @@ public final class Tombstones {
                 untimed.add(object.name());
             }
         }
+        // Replace each tombstone without a time: store one with the present time, and then delete the old one.
         ParallelRequests.run(
                 store,
                 untimed,

@@ -146,6 +146,8 @@ public final class Segment {
 
     /** The last block with which a rebuilt archive can begin, and still have all events from {@code needed} on. */
     public int lastStart(Position needed) throws IOException {
+        // Find the first block that reaches the needed position. Then step back to a block that begins with the totals
+        // of the earlier events, and is intact.
         int block = 0;
         while (block + 1 < blocks() && last(block).isBefore(needed)) {
             block++;
@@ -159,6 +161,7 @@ public final class Segment {
     /** Size of the checkpoint of producers at the end, packed; 0 if there is none. That block has no event. */
     public long checkpointBytes() {
         int end = blocks() - 1;
+        // A last block without events has the same last key as the block before it.
         return end > 0 && last(end).equals(last(end - 1)) ? at(end + 1) - at(end) : 0;
     }
 
@@ -186,6 +189,7 @@ public final class Segment {
             if (blocks.get(i).at() != at || end <= at || end > blocksEnd) {
                 throw new SegmentCodec.Damaged("its blocks aren't where its foot says");
             }
+            // Fetch the next run of blocks with one request: FETCHED_BYTES, or more if this block alone is larger.
             if (end > fetchedAt + fetched.length) {
                 fetchedAt = at;
                 fetched = bytes(at, (int) (Math.max(end, Math.min(blocksEnd, at + FETCHED_BYTES)) - at));

@@ -48,6 +48,7 @@ public final class SegmentBlocks implements CopiedBlocks {
 
     @Override
     public @Nullable Address addressAfter(Position position) {
+        // Binary search for the first segment that ends after the position, and then for the block in it.
         int low = 0;
         int high = segments.parts().size();
         while (low < high) {

@@ -52,13 +52,18 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                 part,
                 (one, other) -> one.range.stamp() > other.range.stamp() ? one : other));
         Collection<Part> all = newest.values();
+        // All segments are of one stream, so the first shows if that is the shared queue.
         if (all.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
             return ofNewestOwner(all);
         }
         SegmentChain chain = longest(all, sameLiveLog);
         NavigableMap<Position, Long> begins = new TreeMap<>();
         all.forEach(part -> begins.merge(part.range.after(), part.range.epoch(), Math::max));
-        // Drop a segment that arrived late, if the other segments cover its range without it.
+        // Look for a segment that an old owner stored after its successor had listed the tier. Suppose that epoch 1 has
+        // stored 100 to 200, and epoch 2 has stored 150 to 300. Epoch 2 would have begun at 200 if it had seen the
+        // first segment.
+        // Drop such a segment if the others cover its range without a hole, and choose again. Otherwise it stays,
+        // because it has events that no other segment has.
         for (Part part : chain.parts) {
             if (wasUnseen(part.range, begins)) {
                 List<Part> others =
@@ -99,6 +104,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         Position at = Position.ZERO;
         long epoch = 0;
         while (!left.isEmpty() || !here.isEmpty()) {
+            // No segment begins at or before the chain's end. Jump to the next one, which leaves a hole.
             if (here.isEmpty()) {
                 at = Position.max(at, left.element().range.after());
             }
@@ -106,6 +112,8 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                 here.add(left.remove());
             }
             Part next = here.remove();
+            // Skip a segment that adds nothing. Unless all owners had the same live log, also skip one of a lower epoch
+            // than the chain has reached, because it may have another history.
             if ((sameLiveLog || next.range.epoch() >= epoch)
                     && next.range.through().isAfter(at)) {
                 chain.add(next);
@@ -124,6 +132,8 @@ public record SegmentChain(List<Part> parts, Position skipped) {
         Comparator<Part> byEpoch = Comparator.comparing(part -> part.range.epoch());
         Comparator<Part> byEnd = Comparator.comparing(part -> part.range.through());
         Part newest = Collections.max(all, byEpoch.thenComparing(byEnd));
+        // Build the chain backwards from the newest owner's last segment. Each step takes the segment that ends
+        // highest, but not after the chain's start, and isn't of a later owner than the chain's first segment.
         Deque<Part> chain = new ArrayDeque<>(List.of(newest));
         for (Part part :
                 all.stream().sorted(byEnd.thenComparing(byEpoch).reversed()).toList()) {

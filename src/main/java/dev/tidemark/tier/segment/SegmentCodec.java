@@ -140,6 +140,7 @@ public final class SegmentCodec {
      *     as they are
      */
     public static byte[] block(byte[] excerpts, int compressedBytes) {
+        // Don't try to deflate if more than nine tenths are compressed already.
         byte[] deflated = compressedBytes > excerpts.length / 10 * 9 ? excerpts : deflate(excerpts);
         boolean smaller = deflated.length < excerpts.length;
         byte[] packed = smaller ? deflated : excerpts;

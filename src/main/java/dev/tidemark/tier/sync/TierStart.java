@@ -173,12 +173,15 @@ public final class TierStart {
         ReservationFile.Reservation reserved = data.reservation().read();
         String reservation = data.reservation().text();
         try {
+            // The first sign of an older copy: the tier's shared queue has entries that this directory never had.
             boolean isOlder = !queue.inTier().continuesCopy();
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.newest();
             // newest() has listed the claims, from which the marker is read.
             StopMark mark = owner.newestMark(any -> true);
-            // No listing is needed if the tier has the marker of this directory's last stop.
+            // The second sign: this directory's id has uploaded an event that it lacks now, and whose id is at or above
+            // its reservation's limit. This copy of the directory can't have assigned such an id.
+            // That check needs a full listing. Skip it if the tier has the marker of this very directory's last stop.
             if (!isOlder
                     && reserved != null
                     && (mark == null || !mark.reservation().equals(reservation))) {

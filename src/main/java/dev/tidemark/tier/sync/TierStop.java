@@ -67,6 +67,7 @@ public final class TierStop {
         });
     }
 
+    /** Repeats the upload until the time is up, or until one has begun after the folds ended, and so has seen all. */
     private Future<?> copyUntil(Future<?> folds, Future<?> timeout) {
         boolean last = folds.isComplete();
         return uploadAll

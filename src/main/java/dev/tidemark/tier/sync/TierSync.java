@@ -111,7 +111,7 @@ public final class TierSync {
         /** The newest format in the record of a stream that was awake since the start. */
         int recordsFormat();
 
-        /** See {@link TierUpload.Sources#pruned}. */
+        /** Reports the bytes of segments that a stream's limits have removed. */
         void pruned(StreamId stream, long bytes);
 
         /** Wakes an idle stream, so that it is among {@link #streams}; null if it is deleted. */
@@ -268,6 +268,7 @@ public final class TierSync {
                 }
             }
             queue().ifPresent(present::add);
+            // false: this visit has only the changed streams, so an absent one isn't deleted.
             return new TierUpload.Visit(distinct(present.stream()), ended, idle, false);
         }
 
@@ -314,6 +315,7 @@ public final class TierSync {
 
         @Override
         public int format() {
+            // The data directory's format counts only up to STREAMS. Higher ones say nothing about the streams in it.
             return Math.max(Math.min(data.format(), StoredFormat.STREAMS), shard.recordsFormat());
         }
 
@@ -337,12 +339,12 @@ public final class TierSync {
         return tier.over(local, stream.id(), stream.stripes(), () -> shown.of(stream.id()));
     }
 
-    /** See {@link Tier#size}. */
+    /** The size of a stream's copy, with as many of the oldest segments as it takes to free the wanted bytes. */
     public ArchiveSize size(StreamId stream, long wantedBytes) {
         return tier.size(stream, wantedBytes);
     }
 
-    /** See {@link TierUpload#has}. */
+    /** True if the tier is known to have a stream up to a position. Sends no request. */
     public boolean has(StreamId stream, Position through) {
         return tier.upload.has(stream, through);
     }
@@ -373,6 +375,9 @@ public final class TierSync {
         return stream -> required || !isGivenUp() ? tier.readable(stream) : Position.MAX;
     }
 
+    /**
+     * True if retention should stop waiting for the tier: it is unreachable, for an hour or while the disk is failing.
+     */
     private boolean isGivenUp() {
         return !metrics().isReached() && (clock.monotonicNs() - reachedNs > UNREACHABLE_NS || shard.isDiskFailing());
     }
@@ -388,11 +393,15 @@ public final class TierSync {
         if (required && (!metrics().isReached() || metrics().isLagging())) {
             warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
         }
+        // After a clean stop, the tier may still have that stop's marker, which says that nothing is missing. Only this
+        // server's claim would invalidate it.
         if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.wasAllFolded()) {
             warning +=
                     "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
         }
         StrayCopies known = strays;
+        // An event of this directory in the tier has an id that its earlier processes can't have assigned. So the
+        // directory was replaced by an older copy. The tier's listing is known only once "strays" exists.
         boolean isOlder = known != null && tier.newestAtStart().ms() >= Math.max(1, shard.earlierIdsBelowMs());
         return Stream.of(lacking, warning, isOlder ? TierStart.OLDER_COPY : "", known == null ? "" : known.warning())
                 .filter(one -> !one.isEmpty())
@@ -479,7 +488,7 @@ public final class TierSync {
                 .orElse(Future.succeededFuture(true));
     }
 
-    /** See {@link Tier#hasTombstone}. */
+    /** Finds out if the tier has a tombstone that shows the deletion of a shard's stream. */
     public Future<Boolean> hasTombstone(StreamId stream) {
         return uploads.call(() -> tier.hasTombstone(stream));
     }
@@ -552,6 +561,8 @@ public final class TierSync {
             if (metrics().isReached()) {
                 reachedNs = clock.monotonicNs();
                 if (required) {
+                    // Events that were folded early, for example because Redis has lost them, don't wait for
+                    // tier.max_lag.
                     urgentStreams.removeIf(stream -> stream.isDeleted() || !isUrgent(stream, safe));
                     tier.upload.uploadNow(
                             distinct(urgentStreams.stream().flatMap(stream -> shard.sources(stream).stream())));
@@ -567,6 +578,7 @@ public final class TierSync {
     private void findStrays() {
         StrayCopies known = strays;
         if (known == null) {
+            // Suspects are the streams that have a record in the tier, and are neither awake nor idle here.
             Set<StreamObjects> suspects = new HashSet<>(tier.recorded());
             sources(shard).forEach(source -> suspects.remove(StreamObjects.of(source.id())));
             shard.idleFolders().keySet().forEach(stream -> suspects.remove(StreamObjects.of(stream)));
@@ -641,6 +653,7 @@ public final class TierSync {
     }
 
     private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
+        // "awaited": the client still waits. "kept": the tier has what the client waits for.
         BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
         // The new head of a spread stream has no event yet, but its record must be in the tier before any other member.
         BooleanSupplier kept = () -> Membership.NEW_HEAD.equals(stream.membership())
