@@ -112,6 +112,11 @@ public record HeartbeatThread(Vertx vertx, Vertx main, EventLoop loop, Probe pro
             }
 
             @Override
+            public boolean hasLeftPrimary(int shard) {
+                return host.hasLeftPrimary(shard);
+            }
+
+            @Override
             public String trouble() {
                 return host.trouble();
             }

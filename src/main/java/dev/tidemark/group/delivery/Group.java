@@ -168,7 +168,7 @@ final class Group {
     /** The oldest {@link StoredFormat} whose servers understand this state. */
     int storedFormat() {
         return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(tracked -> tracked.dueMs != 0)
-                ? StoredFormat.WAITING_JOBS
+                ? Math.max(StoredFormat.WAITING_JOBS, settings.storedFormat())
                 : settings.storedFormat();
     }
 
