@@ -331,7 +331,7 @@ public final class Archive implements AutoCloseable {
                 }
                 stream.close();
                 // delete() removes no files. It only makes this object refuse further use.
-                stream.delete();
+                stream.closeForGood();
                 return null;
             });
         }
@@ -356,7 +356,7 @@ public final class Archive implements AutoCloseable {
     public void delete(StreamId id) {
         StreamArchive stream = streams.get(id);
         if (stream != null) {
-            stream.delete();
+            stream.closeForGood();
         }
         Path folder = folderOf(root, id);
         JobLock lock = lockFolder(id);
@@ -384,7 +384,7 @@ public final class Archive implements AutoCloseable {
         StreamArchive stream = streams.get(id);
         if (stream != null) {
             stream.close();
-            stream.delete();
+            stream.closeForGood();
         }
         JobLock lock = lockFolder(id);
         try {

@@ -125,13 +125,13 @@ public final class ArchiveCopy {
      * tier, that is the end of the segments so far. A copy that begins before this position repeats events of the
      * earlier one. It may replace them only if it has them all, which the next two fields track.
      */
-    private @Nullable Position otherEnd;
+    private @Nullable Position earlierEnd;
 
     /** True once any part has met a hole. Never reset. */
     private boolean hasHole;
 
-    /** True if the copy has reached the event {@link #otherEnd} while {@link #hasHole} was still false. */
-    private boolean hasOther;
+    /** True if the copy has reached the event {@link #earlierEnd} while {@link #hasHole} was still false. */
+    private boolean reachedEarlierEnd;
 
     /** Totals up to {@link #last}; null before the first part. */
     private @Nullable ArchiveTotals totals;
@@ -159,8 +159,8 @@ public final class ArchiveCopy {
      * Names the last event of an earlier copy, which this one continues or replaces. The archive may have lost that
      * event since, and more after it.
      */
-    public void follow(Position end) {
-        otherEnd = end;
+    public void setEarlierEnd(Position end) {
+        earlierEnd = end;
     }
 
     /**
@@ -168,7 +168,7 @@ public final class ArchiveCopy {
      * copy.
      */
     public boolean hasAllOfEarlier() {
-        return hasOther;
+        return reachedEarlierEnd;
     }
 
     /** Makes later parts have one excerpt for each event, for a reader that doesn't know blocks. */
@@ -197,17 +197,17 @@ public final class ArchiveCopy {
         // The files right after the previous part were pruned while this copy ran. The read then went on in a later
         // file, and saw a hole. That isn't damage, and must not be copied as a hole. So discard the part, which ends
         // the copy. The first part (totals == null) is exempt, because a copy may simply begin later.
-        if (totals != null && builder.lacksSome && hasLeft(last.next())) {
+        if (totals != null && builder.containsHole && isRemoved(last.next())) {
             builder = new PartBuilder(bytes);
         }
         // A part without an event is returned empty, and the copy's position stays.
-        if (builder.wholeCount > 0) {
+        if (builder.countToLastEvent > 0) {
             totals = builder.totals;
             last = builder.last;
         }
         return new Part(
-                Blanking.of(builder.whole(), erasure),
-                builder.wholeCount,
+                Blanking.of(builder.excerptsToLastEvent(), erasure),
+                builder.countToLastEvent,
                 builder.first,
                 builder.last,
                 builder.blockBytes);
@@ -217,7 +217,7 @@ public final class ArchiveCopy {
      * True if the file of a position is gone: pruned, or lost together with all older files. Call this after the read.
      * A pruning publishes the removal before it deletes files, so a read that missed a file is always noticed.
      */
-    private boolean hasLeft(Position position) {
+    private boolean isRemoved(Position position) {
         return archive.removed().stream().anyMatch(gap -> !gap.to().isBefore(position));
     }
 
@@ -235,7 +235,7 @@ public final class ArchiveCopy {
             // everything before a copy's first waypoint was pruned, and would report no loss. So begin with the totals
             // of the files that really were pruned, and mark a hole from there on.
             builder.totals = pruned.copy();
-            builder.hole = true;
+            builder.isHolePending = true;
         }
         builder.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
@@ -246,7 +246,7 @@ public final class ArchiveCopy {
             if (excerpt.hasEvents() && excerpt.compareKey(last) > 0 && isBeyond(excerpt.firstKey())) {
                 return true;
             }
-            builder.hole |= reader.takeHole();
+            builder.isHolePending |= reader.takeHole();
             if (excerpt.block() == null || (keepsBlocks && excerpt.firstKey().isAfter(last))) {
                 take(excerpt, builder, counted);
             } else {
@@ -278,10 +278,10 @@ public final class ArchiveCopy {
             // The excerpt precedes the part, and isn't copied. A read starts early if `last` lies inside a block or
             // after a hole. A hole before this excerpt lies before the part too, and so doesn't matter. A recorded loss
             // may reach into the part, so remember its end, unless an event follows it.
-            builder.hole = false;
+            builder.isHolePending = false;
             if (excerpt.hasEvents()) {
                 builder.lostThrough = Position.ZERO;
-            } else if (excerpt.isLost() && otherEnd != null) {
+            } else if (excerpt.isLost() && earlierEnd != null) {
                 builder.lostThrough = Position.max(builder.lostThrough, excerpt.missingThrough());
             }
             if (!counted) {
@@ -289,7 +289,7 @@ public final class ArchiveCopy {
             }
             return;
         }
-        if (otherEnd != null && builder.count == 0) {
+        if (earlierEnd != null && builder.count == 0) {
             // The archive may have lost the earlier copy's newest events, so that its own last event lies below `last`.
             // The part's first waypoint must name `last` anyway. A rebuild then knows that all events up to there come
             // from the earlier copy.
@@ -297,33 +297,34 @@ public final class ArchiveCopy {
         }
         // Either unreadable excerpts were skipped, or a whole file is missing. A missing file shows in the next
         // waypoint, whose key names an event that hasn't come.
-        builder.lacksSome |= builder.hole || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
-        hasHole |= builder.lacksSome;
-        hasOther |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(otherEnd);
+        builder.containsHole |=
+                builder.isHolePending || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
+        hasHole |= builder.containsHole;
+        reachedEarlierEnd |= !hasHole && excerpt.hasEvents() && excerpt.key().equals(earlierEnd);
         // A loss was recorded before the part, and reaches into it. For example, the earlier copy ends at id 80. Then
         // the archive lost its events after id 75, and recorded a loss up to id 90. That record has the key 75, so it
         // isn't copied. Without a hole, readers of the copy would get no gap from 80 to 90.
-        builder.hole |= builder.lostThrough.isAfter(last);
+        builder.isHolePending |= builder.lostThrough.isAfter(last);
         builder.lostThrough = Position.ZERO;
         long generation = archive.id().generation().number();
         // Each part must begin with an ordinary waypoint that has the totals before it. Write one, unless this excerpt
         // is such a waypoint, and no hole lies before it.
-        if (builder.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || builder.hole)) {
+        if (builder.count == 0 && (!excerpt.isWaypoint() || excerpt.marksHole() || builder.isHolePending)) {
             codec.waypoint(generation, builder.totals);
             builder.add(codec.bytes(), codec.length(), builder.totals.last);
         }
         // Mark a pending hole with a special waypoint, whose key is the hole's end: the position just before this
         // excerpt. An ordinary waypoint needs no such marker, because its own key reveals the missing events. No marker
         // is written either if the hole has no room for an event.
-        if (builder.hole
+        if (builder.isHolePending
                 && !excerpt.isWaypoint()
                 && excerpt.before().isAfter(Position.max(last, builder.totals.last))) {
             codec.hole(generation, builder.totals, excerpt.before());
             builder.add(codec.bytes(), codec.length(), excerpt.before());
-            builder.hole = false;
+            builder.isHolePending = false;
         }
         // An event or a waypoint shows where the hole ends. After any other excerpt, an unmarked hole stays pending.
-        builder.hole &= !excerpt.isWaypoint() && !excerpt.hasEvents();
+        builder.isHolePending &= !excerpt.isWaypoint() && !excerpt.hasEvents();
         builder.take(excerpt);
     }
 
@@ -364,7 +365,7 @@ public final class ArchiveCopy {
             }
             builder.endsHere();
         }
-        return new Part(builder.whole(), builder.wholeCount, last, last, 0);
+        return new Part(builder.excerptsToLastEvent(), builder.countToLastEvent, last, last, 0);
     }
 
     /**
@@ -374,7 +375,7 @@ public final class ArchiveCopy {
      */
     private Map<Integer, List<StoredRequest>> requests(ProducerBounds bounds) {
         Map<Integer, List<StoredRequest>> read = archive.producers(bounds);
-        if (!hasLeft(bounds.from())) {
+        if (!isRemoved(bounds.from())) {
             return read;
         }
         Map<Integer, List<StoredRequest>> requests = new TreeMap<>(archive.producers());
@@ -440,7 +441,7 @@ public final class ArchiveCopy {
 
     /**
      * Collects the excerpts of one part. A part must end with an event, but it isn't known in advance which excerpt is
-     * the last. So all are collected, and the fields that begin with {@code whole} describe the part up to its last
+     * the last. So all are collected, and the fields that begin with {@code excerptsToLastEvent} describe the part up to its last
      * event. Later excerpts are cut off, and are read again for the next part.
      */
     private static final class PartBuilder {
@@ -452,12 +453,12 @@ public final class ArchiveCopy {
          * True while a hole is pending: something was skipped, and the part doesn't show that yet. Reset once a marker,
          * an event or a waypoint has been added.
          */
-        private boolean hole;
-        /** True if unreadable or missing excerpts lay anywhere in this part. Unlike {@link #hole}, never reset. */
-        private boolean lacksSome;
+        private boolean isHolePending;
+        /** True if unreadable or missing excerpts lay anywhere in this part. Unlike {@link #isHolePending}, never reset. */
+        private boolean containsHole;
         /**
          * The end of the losses whose records lie between the last event before this part and the part's start. If it
-         * reaches into the part, it causes a {@link #hole}. Used only if there is an earlier copy.
+         * reaches into the part, it causes a {@link #isHolePending}. Used only if there is an earlier copy.
          */
         private Position lostThrough = Position.ZERO;
 
@@ -467,10 +468,10 @@ public final class ArchiveCopy {
         private ArchiveTotals totals = new ArchiveTotals();
 
         // The size of the part up to its last event, in bytes and in excerpts.
-        private int wholeBytes;
-        private int wholeCount;
+        private int bytesToLastEvent;
+        private int countToLastEvent;
         /** Totals up to the last event, if more excerpts came since. */
-        private @Nullable ArchiveTotals wholeTotals;
+        private @Nullable ArchiveTotals totalsToLastEvent;
 
         PartBuilder(int bytesWanted) {
             this.bytesWanted = bytesWanted;
@@ -485,37 +486,37 @@ public final class ArchiveCopy {
 
         /** Adds an excerpt of the archive, and counts it in the totals. */
         void take(Excerpt excerpt) {
-            if (!excerpt.hasEvents() && wholeTotals == null) {
-                wholeTotals = totals.copy();
+            if (!excerpt.hasEvents() && totalsToLastEvent == null) {
+                totalsToLastEvent = totals.copy();
             }
             add(excerpt.bytes(), excerpt.length(), excerpt.key());
             totals.read(excerpt, 0);
             blockBytes += excerpt.block() == null ? 0 : excerpt.length();
             if (excerpt.hasEvents()) {
                 last = excerpt.key();
-                wholeTotals = null;
+                totalsToLastEvent = null;
                 endsHere();
             }
         }
 
         boolean isLarge() {
-            return wholeBytes >= bytesWanted;
+            return bytesToLastEvent >= bytesWanted;
         }
 
         /** Makes everything that was added so far belong to the part. */
         void endsHere() {
-            wholeBytes = bytes.size();
-            wholeCount = count;
+            bytesToLastEvent = bytes.size();
+            countToLastEvent = count;
         }
 
         /** Resets the totals to the last event, because later excerpts belong to the next part. */
         void dropAfterLastEvent() {
-            ArchiveTotals before = wholeTotals;
+            ArchiveTotals before = totalsToLastEvent;
             totals = before == null ? totals : before;
         }
 
-        byte[] whole() {
-            return Arrays.copyOf(bytes.toByteArray(), wholeBytes);
+        byte[] excerptsToLastEvent() {
+            return Arrays.copyOf(bytes.toByteArray(), bytesToLastEvent);
         }
     }
 }

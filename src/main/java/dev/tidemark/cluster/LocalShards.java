@@ -290,7 +290,7 @@ public final class LocalShards implements ShardHost {
     private void throwAway(int number, Deployed shard) {
         // The next server must wait for this clean-up, and also for any stop that was running before it.
         Future<Void> before = stops.getOrDefault(number, Future.succeededFuture());
-        ended(
+        recordStop(
                 number,
                 shard.prepared
                         .transform(ended -> shard.server.stop())
@@ -344,7 +344,7 @@ public final class LocalShards implements ShardHost {
     }
 
     /** Records a shard's running stop, for which its next server must wait. */
-    private void ended(int number, Future<Void> end) {
+    private void recordStop(int number, Future<Void> end) {
         // Use a separate future, because a composed one would keep the server in memory.
         Promise<Void> gone = Promise.promise();
         end.onComplete(gone);
@@ -501,7 +501,7 @@ public final class LocalShards implements ShardHost {
         // Otherwise it may have the only copy of some events, so it stays until the shard comes back, or until it is
         // too old.
         boolean handedOver = inOrder && shard.flushed;
-        ended(
+        recordStop(
                 number,
                 stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
                         .compose(ended -> handedOver && released.succeeded()

@@ -129,7 +129,7 @@ public final class Node implements ShardMap {
         owners = new Owners(options.shards(), liveness);
         suspectedLosses = new SuspectedLosses(liveness, owners);
         joinProgress = new JoinProgress(id, liveness, owners);
-        hosted = new ShardLifecycles(host, loop, clock, this::changed, this::publish);
+        hosted = new ShardLifecycles(host, loop, clock, this::reactToChange, this::publish);
         snapshot = ClusterSnapshot.EMPTY;
     }
 
@@ -182,7 +182,7 @@ public final class Node implements ShardMap {
             loop.schedule(BEAT_MS_MOVING, this::leaveUnlessArriving);
         } else {
             leaving = true;
-            changed();
+            reactToChange();
         }
     }
 
@@ -197,7 +197,7 @@ public final class Node implements ShardMap {
                     if (drains != draining) {
                         LOG.info(drains ? "this node is drained: its shards go to others" : "the drain has ended");
                         draining = drains;
-                        changed();
+                        reactToChange();
                     }
                     return drains;
                 })
@@ -249,7 +249,7 @@ public final class Node implements ShardMap {
                     beating = false;
                     try {
                         if (done.succeeded()) {
-                            heard(done.result(), askedMs);
+                            onTable(done.result(), askedMs);
                         } else {
                             LOG.debug("The cluster's table can't be read", done.cause());
                             // A leaving node must stop its shards even if Redis is unreachable.
@@ -338,7 +338,7 @@ public final class Node implements ShardMap {
      *
      * @param askedMs this node's wall time when the heartbeat was sent
      */
-    private void heard(Rows rows, long askedMs) {
+    private void onTable(Rows rows, long askedMs) {
         // Redis read its clock between the request and now. The time by which its reading lies outside that interval is
         // the least possible skew. If the request left at 1,000, the response came at 1,020, and Redis says 1,500, the
         // clocks differ by at least 480 ms.
@@ -371,7 +371,7 @@ public final class Node implements ShardMap {
     // ---- decisions
 
     /** Reacts to a change on this node: decides again, and sends a heartbeat at once so that the others learn of it. */
-    private void changed() {
+    private void reactToChange() {
         changed = true;
         decide();
         beat();
@@ -529,7 +529,7 @@ public final class Node implements ShardMap {
                         long epoch = owners.of(shard).epoch();
                         if (done.succeeded() && isMine(shard) && hosted.canStart(shard, epoch) && !leaving) {
                             hosted.start(shard, epoch, suspectedLosses.has(shard));
-                            changed();
+                            reactToChange();
                         }
                     }));
         }
@@ -571,12 +571,12 @@ public final class Node implements ShardMap {
         offer = null;
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
-        // A leaving node with no target or no time left gives up all shards at once. flush() starts a shard's last
+        // A leaving node with no target or no time left gives up all shards at once. ensureFlushed() starts a shard's last
         // upload, and returns true in a later decision, once that has ended.
         // Otherwise move one shard, but only while no server starts or stops here or at the target, and all shards are
         // served.
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
-            hosted.serving().keySet().stream().filter(hosted::flush).forEach(shard -> handOver(shard, target));
+            hosted.serving().keySet().stream().filter(hosted::ensureFlushed).forEach(shard -> handOver(shard, target));
         } else if (target != null
                 && !hosted.isEmpty()
                 && hosted.isSteady()
@@ -590,7 +590,7 @@ public final class Node implements ShardMap {
                     && line.prepared().getOrDefault(shard, 0L)
                             == owners.of(shard).epoch() + 1) {
                 handOver(shard, target);
-            } else if ((before != null && before.shard() == shard) || hosted.flush(shard)) {
+            } else if ((before != null && before.shard() == shard) || hosted.ensureFlushed(shard)) {
                 offer = new NodeLine.Offer(shard, target);
             }
         }

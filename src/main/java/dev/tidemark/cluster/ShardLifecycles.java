@@ -197,7 +197,7 @@ final class ShardLifecycles {
      * Returns true if a flush of a served shard has ended recently, even without success. Otherwise starts one, unless
      * one is running.
      */
-    boolean flush(int shard) {
+    boolean ensureFlushed(int shard) {
         Long endedMs = flushedMs.get(shard);
         // MAX_VALUE, for a running flush, also counts as recent here, so no second one starts.
         if (endedMs != null && endedMs > nowMs() - FLUSHED_MS) {

@@ -280,7 +280,7 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
         removing.add(stream);
         // quiet() waits until the fold has nothing under way for the stream. Then the keys go, and then the files.
         return fold.of(stream)
-                .quiet(stream)
+                .awaitNoWork(stream)
                 .compose(quiet -> liveLog.delete(stream, stripes))
                 .compose(deleted -> fold.of(stream).exclusively(stream, () -> {
                     archive.delete(stream);

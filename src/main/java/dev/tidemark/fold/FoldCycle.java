@@ -136,7 +136,7 @@ class FoldCycle {
         if (fold.knowsArchive()) {
             return Future.succeededFuture();
         }
-        fold.archiveHas(ArchivedStripes.accounted(fold.stream, fold.archive));
+        fold.setLoadedOrdinals(ArchivedStripes.accounted(fold.stream, fold.archive));
         TrimPlanner.learnFromMemory(fold);
         return loadLiveLog(fold).otherwiseEmpty();
     }

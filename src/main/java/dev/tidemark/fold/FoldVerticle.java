@@ -106,7 +106,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         List<Future<Void>> ends = new ArrayList<>();
         for (StreamFold fold : folds.values()) {
             Promise<Void> ended = Promise.promise();
-            fold.whenQuiet(ended::complete);
+            fold.whenNoWork(ended::complete);
             ends.add(ended.future());
         }
         // The task that ends a pause of startNext may still be queued. Wait for it, before the pool closes.
@@ -218,13 +218,13 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     }
 
     /** Completes when the stream has no running cycle and no outstanding copy of W to Redis. */
-    Future<Void> quiet(StreamId stream) {
+    Future<Void> awaitNoWork(StreamId stream) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream);
             if (fold == null) {
                 promise.complete();
             } else {
-                fold.whenQuiet(promise::complete);
+                fold.whenNoWork(promise::complete);
             }
         });
     }
@@ -256,7 +256,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
             first.run();
             StreamFold fold = folds.get(stream.id());
             if (fold != null) {
-                fold.whenQuiet(() -> {
+                fold.whenNoWork(() -> {
                     if (fold.state() == StreamFold.State.RESTING && stream.isIdle()) {
                         forget(stream.id());
                     }

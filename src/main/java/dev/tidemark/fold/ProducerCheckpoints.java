@@ -34,13 +34,13 @@ final class ProducerCheckpoints {
     private final Map<Integer, ProducerHistory> histories = new TreeMap<>();
 
     /**
-     * True if the histories match the archive up to W. This field and {@link #ahead} give three states. Both are false
-     * while the histories must be loaded from the archive. Only {@code ahead} is true between the append of a slice and
+     * True if the histories match the archive up to W. This field and {@link #awaitsPublication} give three states. Both are false
+     * while the histories must be loaded from the archive. Only {@code awaitsPublication} is true between the append of a slice and
      * its publication. If the write fails, {@code known} stays false, so the next use loads the histories again.
      */
     private boolean known;
     /** True if the histories will match the archive once the appended slice is published. */
-    private boolean ahead;
+    private boolean awaitsPublication;
     /** Number of events since the last checkpoint. */
     private long events;
     /** Number of slices since the last checkpoint. */
@@ -84,7 +84,7 @@ final class ProducerCheckpoints {
 
     /** Records the requests in slices that are appended but not yet fsynced. Appends a checkpoint if one is due. */
     void appended(List<Slice> slices, long nowMs) {
-        ahead = false;
+        awaitsPublication = false;
         if (slices.isEmpty()) {
             return;
         }
@@ -97,7 +97,7 @@ final class ProducerCheckpoints {
         load();
         // The histories are ahead of the archive until the slice is published, and the write may still fail.
         known = false;
-        ahead = true;
+        awaitsPublication = true;
         found.forEach(one -> of(one.stripe).remember(one.request));
         events = Math.min(UNKNOWN, events) + Slice.count(slices);
         slicesSince++;
@@ -121,8 +121,8 @@ final class ProducerCheckpoints {
 
     /** Records that the appended slices are fsynced and published. */
     void published() {
-        known |= ahead;
-        ahead = false;
+        known |= awaitsPublication;
+        awaitsPublication = false;
     }
 
     /**

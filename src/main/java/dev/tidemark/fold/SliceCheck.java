@@ -49,7 +49,7 @@ final class SliceCheck {
     private final List<OrdinalSet> carried = new ArrayList<>();
 
     /** By stripe, the highest ordinal up to which all must be accounted for once the slice is written. */
-    private final long[] arrived;
+    private final long[] dueThrough;
 
     private final List<Loss> missing = new ArrayList<>();
 
@@ -61,8 +61,8 @@ final class SliceCheck {
     SliceCheck(StreamFold fold, List<Slice> slices, List<OrdinalSet> ahead) {
         this.fold = fold;
         this.slices = slices;
-        arrived = new long[fold.stream.stripes()];
-        for (int s = 0; s < arrived.length; s++) {
+        dueThrough = new long[fold.stream.stripes()];
+        for (int s = 0; s < dueThrough.length; s++) {
             accounted.add(fold.accounted().get(s).copy());
             refused.add(OrdinalSet.of(fold.stream.voided(s)));
             if (!ahead.isEmpty()) {
@@ -71,7 +71,7 @@ final class SliceCheck {
             carried.add(new OrdinalSet());
         }
         last = take();
-        for (int s = 0; s < arrived.length; s++) {
+        for (int s = 0; s < dueThrough.length; s++) {
             account(s);
         }
         // Records at the same position are sorted by ordinal. A kill may keep only the first of them, and the archive
@@ -168,8 +168,8 @@ final class SliceCheck {
                 next++;
                 // If this event arrived before the slice's end, all lower ordinals of its stripe are due; see the class
                 // comment.
-                if (next - 1 > arrived[stripe] && !chunk.entry(i).isAfter(end)) {
-                    arrived[stripe] = next - 1;
+                if (next - 1 > dueThrough[stripe] && !chunk.entry(i).isAfter(end)) {
+                    dueThrough[stripe] = next - 1;
                 }
                 EventExtras extras = chunk.extras(i);
                 if (extras != null) {
@@ -190,7 +190,8 @@ final class SliceCheck {
                     && !accounted.get(stripe).contains(loss.ordinals().last())) {
                 // The slice passes the end of a known loss that isn't archived yet. So all ordinals up to the loss's
                 // last one are due now, even if the slice has no later event of this stripe.
-                arrived[stripe] = Math.max(arrived[stripe], loss.ordinals().last());
+                dueThrough[stripe] =
+                        Math.max(dueThrough[stripe], loss.ordinals().last());
             }
         }
         // Void ordinals are archived together with the events that mark them, because a later start couldn't find them
@@ -198,10 +199,10 @@ final class SliceCheck {
         for (OrdinalRange range : carried.get(stripe).ranges()) {
             account(stripe, accounted.get(stripe).missing(range), Loss.Kind.VOID);
         }
-        missing.addAll(unread(fold, known, arrived[stripe], accounted.get(stripe)));
+        missing.addAll(unread(fold, known, dueThrough[stripe], accounted.get(stripe)));
         // Split each remaining run. Ordinals that aren't known as refused are lost. That call adds them to `accounted`,
         // so the second call gets only the refused ones.
-        for (OrdinalRange hole : accounted.get(stripe).missingThrough(arrived[stripe])) {
+        for (OrdinalRange hole : accounted.get(stripe).missingThrough(dueThrough[stripe])) {
             account(stripe, refused.get(stripe).missing(hole), Loss.Kind.HOLE);
             account(stripe, accounted.get(stripe).missing(hole), Loss.Kind.VOID);
         }

@@ -250,7 +250,7 @@ final class StreamFold {
     }
 
     /** Sets the ordinals that the archive accounts for, by stripe, as they were loaded from the archive. */
-    void archiveHas(List<OrdinalSet> ordinals) {
+    void setLoadedOrdinals(List<OrdinalSet> ordinals) {
         accounted = List.copyOf(ordinals);
         archivedOrdinal = countArchived();
         startOrdinal = archivedOrdinal;
@@ -515,12 +515,12 @@ final class StreamFold {
     }
 
     /** Runs {@code next} when the stream has no running cycle and no outstanding copy of W. */
-    void whenQuiet(Runnable next) {
+    void whenNoWork(Runnable next) {
         if (isRunning()) {
-            afterCycle.add(() -> whenQuiet(next));
+            afterCycle.add(() -> whenNoWork(next));
             hurry();
         } else if (isCopying()) {
-            afterCopy.add(() -> whenQuiet(next));
+            afterCopy.add(() -> whenNoWork(next));
         } else {
             next.run();
         }

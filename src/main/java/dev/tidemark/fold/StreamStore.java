@@ -229,7 +229,7 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
         FoldVerticle lane = fold.of(stream);
         // Wait until the fold has nothing under way. Then remove the keys in Redis, any folder from a failed move, the
         // row, and the fold's state.
-        return lane.quiet(stream)
+        return lane.awaitNoWork(stream)
                 .compose(quiet -> liveLog.delete(stream, 1))
                 .compose(deleted -> lane.exclusively(
                         stream, Executors.callable(() -> queue.changes().removeFailedMove(stream))))
@@ -279,7 +279,7 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
                         () -> true,
                         () -> queue.changes().prepareIdle(stream, lostThrough),
                         Future::succeededFuture)
-                .compose(noted -> fold.of(stream).quiet(stream));
+                .compose(noted -> fold.of(stream).awaitNoWork(stream));
     }
 
     /** Drops the state that the fold and the stores keep in memory for an idle stream. */

@@ -48,28 +48,28 @@ public interface ArchivedState {
      * @param lastOrdinal ordinals up to this one must not be assigned again; 0 if there are none
      * @param endOrdinal highest ordinal of the stripe that the archive accounts for; below {@code lastOrdinal} if files
      *     were lost
-     * @param open the unaccounted ordinals: those up to {@code lastOrdinal} that the archive doesn't account for;
+     * @param unarchivedOrdinals the unaccounted ordinals: those up to {@code lastOrdinal} that the archive doesn't account for;
      *     always empty if order is final on arrival
-     * @param openAfter position below all events with an unaccounted ordinal, or with one above {@code lastOrdinal}
-     * @param untold a loss that is archived above the watermark, and isn't reported to readers yet; null if there is
+     * @param unarchivedAfter position below all events with an unaccounted ordinal, or with one above {@code lastOrdinal}
+     * @param lossAtEnd a loss that is archived above the watermark, and isn't reported to readers yet; null if there is
      *     none
-     * @param once the newest event that the archive is known to have had; above the watermark if files were lost before
+     * @param newestEver the newest event that the archive is known to have had; above the watermark if files were lost before
      *     the start
      */
     record Archived(
             Position watermark,
             long lastOrdinal,
             long endOrdinal,
-            List<OrdinalRange> open,
-            Position openAfter,
-            @Nullable Gap untold,
-            Position once) {
+            List<OrdinalRange> unarchivedOrdinals,
+            Position unarchivedAfter,
+            @Nullable Gap lossAtEnd,
+            Position newestEver) {
         public Archived {
-            open = List.copyOf(open);
+            unarchivedOrdinals = List.copyOf(unarchivedOrdinals);
         }
 
         public boolean accountsFor(long ordinal) {
-            return ordinal <= lastOrdinal && open.stream().noneMatch(range -> range.contains(ordinal));
+            return ordinal <= lastOrdinal && unarchivedOrdinals.stream().noneMatch(range -> range.contains(ordinal));
         }
     }
 }

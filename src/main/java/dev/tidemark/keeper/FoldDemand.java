@@ -37,8 +37,8 @@ public final class FoldDemand {
     private void ask(Position through) {
         soonThrough = through;
         stream.changes.changed();
-        // stored() also alerts the uploader, because these events must be copied to the tier soon.
-        stream.changes.stored();
+        // storageChanged() also alerts the uploader, because these events must be copied to the tier soon.
+        stream.changes.storageChanged();
     }
 
     /**

@@ -174,7 +174,7 @@ public final class IdleStreams {
         IdleState idleState = stream.idleState();
         Finish finish = stored.finish();
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
-        stream.life.finished(finish);
+        stream.life.setFinish(finish);
         idleState.last = stored.last();
         // Whole means that no loss is suspected, so that reads can trust the archive without opening the stream. A loss
         // of the whole shard doesn't count if the stream is finished, or has an event from after that loss.
@@ -311,7 +311,7 @@ public final class IdleStreams {
             // the data directory: mark the acknowledgement of a listed stream as uncertain.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
-                last.certain(!isRegistered || ids.isCleanStart());
+                last.setCertain(!isRegistered || ids.isCleanStart());
             }
             // An unlisted stream was probably idle, and its opening may restore the keys. But an uncertain
             // acknowledgement shows that an earlier start found it awake. Missing keys may be a loss then, which
@@ -348,7 +348,7 @@ public final class IdleStreams {
             stream.idleState().change(idle -> idle.staysAwake() ? State.PINNED : awake);
         }
         notifyWatchers(stream);
-        directory.stored(stream);
+        directory.storageChanged(stream);
     }
 
     /**
@@ -522,7 +522,7 @@ public final class IdleStreams {
         stream.pruning.appliedBytesMax = 0;
         scheduleWakeUp(stored, stream.settings(), stream.newest(), isPruned);
         notifyWatchers(stream);
-        directory.stored(stream);
+        directory.storageChanged(stream);
         // Removals run one after the other. If this one fails, the stream wakes, so that it is tried again later.
         idleState.removal = directory
                 .callers

@@ -129,12 +129,12 @@ public final class Keeper {
      * Caches the newest events that a reader has fetched from the archive: in the stripe's memory, or apart if the
      * stream is idle.
      */
-    void remember(KeeperStream stream, List<Slice> events) {
+    void cacheTail(KeeperStream stream, List<Slice> events) {
         StripeOwner owner = stripes.get(stream.stripe(0));
         if (owner == null) {
             loop.memory.idleTails.keep(stream, events);
         } else {
-            owner.remember(events);
+            owner.cacheTail(events);
         }
     }
 

@@ -224,7 +224,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         // This call comes once for each stripe. Report only once for the stream that its archive has grown, to those
         // who watch the storage.
         if (stripe == 0) {
-            ((KeeperStream) stream).changes.stored();
+            ((KeeperStream) stream).changes.storageChanged();
         }
         owner(stream, stripe)
                 .execute(keeper -> keeper.stripe((KeeperStream) stream, stripe).folded(watermark, lastOrdinal));
@@ -249,7 +249,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     @Override
     public void cacheTail(LiveStream stream, List<Slice> newest) {
-        owner(stream, 0).execute(keeper -> keeper.remember((KeeperStream) stream, newest));
+        owner(stream, 0).execute(keeper -> keeper.cacheTail((KeeperStream) stream, newest));
     }
 
     /**

@@ -45,7 +45,7 @@ public interface LastAcknowledged {
          */
         boolean isCertain();
 
-        void certain(boolean is);
+        void setCertain(boolean is);
 
         /** Forgets the stripe of a stream that is deleted or idle. */
         void forget();

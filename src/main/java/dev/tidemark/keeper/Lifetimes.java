@@ -61,7 +61,7 @@ public final class Lifetimes {
     private final Clock clock;
 
     /** The reads and writes that came while the clock wasn't trusted. */
-    final UsesDuringClockJump doubted;
+    final UsesDuringClockJump usesDuringJump;
 
     private volatile RemovalLog removals;
 
@@ -70,7 +70,7 @@ public final class Lifetimes {
         this.sources = sources;
         this.clock = clock;
         removals = new RemovalLog(clock);
-        doubted = new UsesDuringClockJump(
+        usesDuringJump = new UsesDuringClockJump(
                 clock,
                 (stream, use) -> streams.nameLocks.run(
                         stream.name(),
@@ -95,7 +95,7 @@ public final class Lifetimes {
 
     /** Stores or drops the uses that came during a jump of the clock, once that jump is accepted or undone. */
     public void settleDoubts() {
-        doubted.settle();
+        usesDuringJump.settle();
     }
 
     // ---- deadlines, in Unix milliseconds; Long.MAX_VALUE for never. Before a stream is opened, they may be too early.
@@ -168,7 +168,7 @@ public final class Lifetimes {
     private boolean isOver(KeeperStream stream, long atMs) {
         return atMs <= clock.retentionMs()
                 && clock.trouble().isEmpty()
-                && !doubted.isDue(stream)
+                && !usesDuringJump.isDue(stream)
                 && !stream.isDeleted()
                 && stream.snapshot().isOpen()
                 && stream.isOurs()
@@ -197,7 +197,7 @@ public final class Lifetimes {
                     return isOver(stream, finishesMs(stream, writableSinceMs))
                             ? appends.append(stream, 0, List.of(Finish.event(Finish.IDLE)), null, end)
                                     .onSuccess(finished -> {
-                                        doubted.written(stream);
+                                        usesDuringJump.written(stream);
                                         removals.add(RemovalLog.Kind.FINISHED, stream.name(), 1);
                                     })
                                     .<Void>mapEmpty()
@@ -286,7 +286,7 @@ public final class Lifetimes {
                     stream, Map.of(Setting.EXPIRE_AFTER, lifetimeMs, Setting.EXPIRE_AT, Units.NONE), null);
         }
         // The setting is unchanged, so only the lifetime's start moves. Skip the write if it would move very little.
-        doubted.written(stream);
+        usesDuringJump.written(stream);
         return lifetimeMs - leftMs(stream) > Math.min(RENEWAL_MS, lifetimeMs / 4)
                 ? renewLifetime(stream, clock.wallMs(), 0)
                 : Future.succeededFuture();
@@ -342,7 +342,7 @@ public final class Lifetimes {
      */
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
-        doubted.written(stream);
+        usesDuringJump.written(stream);
         // The record must name a newer stored format before the first event that needs it.
         if (ReservedType.areImported(events) && stream.entry.record().storedFormat() < StoredFormat.ERASURES) {
             return streams.catalog
@@ -375,7 +375,7 @@ public final class Lifetimes {
      * expiry.
      */
     Future<Void> renew(KeeperStream stream) {
-        doubted.read(stream);
+        usesDuringJump.read(stream);
         if (!stream.settings().expiresFromUse() || lifeSinceMs(stream) >= clock.wallMs()) {
             return Future.succeededFuture();
         }

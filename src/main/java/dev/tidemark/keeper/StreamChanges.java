@@ -14,7 +14,7 @@ public final class StreamChanges {
 
     /**
      * @param onChange called for a change of memory or settings, and then not again before {@link #taken}
-     * @param onStored called for each call of {@link #stored}
+     * @param onStored called for each call of {@link #storageChanged}
      */
     StreamChanges(KeeperStream stream, Consumer<KeeperStream> onChange, Consumer<KeeperStream> onStored) {
         this.stream = stream;
@@ -35,7 +35,7 @@ public final class StreamChanges {
     }
 
     /** Reports that the archive has more events, may be pruned, or must be copied soon. */
-    public void stored() {
+    public void storageChanged() {
         onStored.accept(stream);
     }
 }

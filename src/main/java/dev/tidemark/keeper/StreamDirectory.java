@@ -109,7 +109,7 @@ public final class StreamDirectory implements Streams {
     /** The callbacks that each stream gets. They are fields, so that all streams share the same objects. */
     private final Consumer<KeeperStream> onChange = active::add;
 
-    private final Consumer<KeeperStream> onStored = this::stored;
+    private final Consumer<KeeperStream> onStored = this::storageChanged;
     private final BiFunction<CatalogEntry, StoredLoss, Future<Void>> lossStore;
 
     /**
@@ -231,7 +231,7 @@ public final class StreamDirectory implements Streams {
 
     private void report(KeeperStream stream) {
         watchers.forEach(watcher -> watcher.accept(stream));
-        stored(stream);
+        storageChanged(stream);
     }
 
     /**
@@ -247,12 +247,12 @@ public final class StreamDirectory implements Streams {
     private void revised(StreamId id) {
         KeeperStream stream = awake.get(id.name().value());
         if (stream != null) {
-            stored(stream);
+            storageChanged(stream);
         }
     }
 
     /** Reports a stream to those who watch the storage; see {@link #watchStorage}. */
-    void stored(KeeperStream stream) {
+    void storageChanged(KeeperStream stream) {
         storageWatchers.forEach(watcher -> watcher.accept(stream));
     }
 
@@ -583,7 +583,7 @@ public final class StreamDirectory implements Streams {
                     if (others != null) {
                         others.created(stream);
                     }
-                    lifetimes.doubted.written(stream);
+                    lifetimes.usesDuringJump.written(stream);
                     report(stream);
                     return new Created(stream, true);
                 })
@@ -606,7 +606,7 @@ public final class StreamDirectory implements Streams {
                     lifetimes.changed(stream, before);
                     // If the change has restarted a lifetime, remember that, in case the clock has just jumped.
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
-                        lifetimes.doubted.written(stream);
+                        lifetimes.usesDuringJump.written(stream);
                     }
                     if (stream.isIdle() || stream.idleState().isUnopened()) {
                         // Opening wakes the stream, so that periodic jobs see the new settings.
@@ -707,7 +707,7 @@ public final class StreamDirectory implements Streams {
                     count.remove(stream);
                     stream.markDeleted();
                     report(stream);
-                    remember(stream.name(), stream.newest().ms());
+                    rememberIdsAhead(stream.name(), stream.newest().ms());
                     return stream.adoption() == null
                             ? Future.succeededFuture("")
                             : leftoversMessage(stream, leave.apply(stream));
@@ -801,7 +801,7 @@ public final class StreamDirectory implements Streams {
      * Remembers a deleted stream's newest id if it is ahead of the clock, so that a new stream of that name doesn't
      * repeat ids.
      */
-    private void remember(StreamName name, long newestMs) {
+    private void rememberIdsAhead(StreamName name, long newestMs) {
         long nowMs = clock.wallMs();
         deletedAheadMs.values().removeIf(ms -> ms < nowMs);
         if (newestMs >= nowMs) {

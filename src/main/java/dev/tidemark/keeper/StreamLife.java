@@ -38,7 +38,7 @@ public final class StreamLife {
     }
 
     /** Sets the finish, or null if it is lost. Call it before publishing the snapshot that has the finishing event. */
-    public void finished(@Nullable Finish last) {
+    public void setFinish(@Nullable Finish last) {
         finish = last;
     }
 

@@ -31,7 +31,7 @@ public final class StreamPruning {
     /** Records the last copied event that a stored checkpoint of this collection covers. Pruning may go that far. */
     public void checkpointAt(Position through) {
         checkpoint = through;
-        changes.stored();
+        changes.storageChanged();
     }
 
     ArchiveCut cut() {
@@ -41,6 +41,6 @@ public final class StreamPruning {
     /** Allows a journal's events to be pruned up to a position. */
     public void cutAt(Position through) {
         cut = new ArchiveCut(ArchiveCut.NONE.limitBytes(), through, through);
-        changes.stored();
+        changes.storageChanged();
     }
 }

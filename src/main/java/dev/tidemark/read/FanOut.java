@@ -123,11 +123,11 @@ public final class FanOut<M> {
         work.begin();
         nextMember = 0;
         roundNs = 0;
-        turn();
+        serveSome();
     }
 
     /** Serves the next members in one task of the loop, and ends the round after the last. */
-    private void turn() {
+    private void serveSome() {
         long startNs = clock.monotonicNs();
         int stop = Math.min(members.size(), nextMember + membersPerTurn);
         while (nextMember < stop) {
@@ -137,7 +137,7 @@ public final class FanOut<M> {
         long nowNs = clock.monotonicNs();
         roundNs += nowNs - startNs;
         if (nextMember < members.size()) {
-            loop.post(this::turn);
+            loop.post(this::serveSome);
             return;
         }
         inRound = false;

@@ -49,12 +49,12 @@ final class ParkedWait {
     Future<Quiet> run(long waitMs) {
         if (waitMs == 0) {
             // Finding an unknown end would take I/O, for which there is no time.
-            return Future.succeededFuture(knowsEnd() ? compare() : Quiet.NO);
+            return Future.succeededFuture(knowsEnd() ? compareWithEnd() : Quiet.NO);
         }
         // Register before comparing: then each new event is either seen by the comparison or reported to the watcher.
         Runnable unwatch = stream.watch(this::advanced);
         // When the time is up, compare once more. The result is the seam if nothing has happened.
-        Runnable cancel = loop.schedule(waitMs, () -> result.tryComplete(compare()));
+        Runnable cancel = loop.schedule(waitMs, () -> result.tryComplete(compareWithEnd()));
         if (knowsEnd()) {
             check();
         } else {
@@ -89,7 +89,7 @@ final class ParkedWait {
     private void check() {
         // Clear the flag before comparing, so that a change during the comparison queues another check.
         hasAdvanced.set(false);
-        if (!result.future().isComplete() && compare().seam() == null) {
+        if (!result.future().isComplete() && compareWithEnd().seam() == null) {
             result.complete(Quiet.NO);
         }
     }
@@ -98,7 +98,7 @@ final class ParkedWait {
      * Compares the cursor with the stream's end. Returns a {@code Quiet} with the seam if the two are equal, or if
      * there is no cursor. Returns {@link Quiet#NO} if they differ, or if subscriptions to this stream may not park now.
      */
-    private Quiet compare() {
+    private Quiet compareWithEnd() {
         try {
             // Parking is allowed only if this shard would see the stream's next event. The seam is computed from
             // memory, and its tail is the newest event.

@@ -47,7 +47,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     private State state = State.QUEUED;
     /** Cleans up the current state: returns its permit, or ends its timer or its wait. */
-    private Runnable leave = () -> {};
+    private Runnable leaveState = () -> {};
 
     /** The request for the next ordinary subscription. Parking replaces it with one that starts at the cursor. */
     private SubscribeRequest request;
@@ -87,8 +87,8 @@ public final class SharedSubscription implements Subscription, Subscriber {
     }
 
     private void enter(State next) {
-        leave.run();
-        leave = () -> {};
+        leaveState.run();
+        leaveState = () -> {};
         state = next;
         if (running != null && next != State.RUNNING) {
             running.close();
@@ -100,7 +100,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     private void start(ReadPermit permit) {
         enter(State.STARTING);
-        leave = () -> {
+        leaveState = () -> {
             var unused = permit.end();
         };
         String after = Objects.requireNonNullElse(request.after(), SubscriptionStart.LATEST);
@@ -142,7 +142,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     @Override
     public void hello(StreamId stream, Cursor cursor, Seam seam) {
         enter(State.RUNNING);
-        watch(cursor, 1);
+        parkWhenStill(cursor, 1);
         greet(stream, cursor, seam);
     }
 
@@ -164,15 +164,15 @@ public final class SharedSubscription implements Subscription, Subscriber {
      * @param seen the cursor at the previous check
      * @param check the number of the coming check since the cursor last moved, from 1 to {@link #CHECKS}
      */
-    private void watch(Cursor seen, int check) {
-        leave = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
+    private void parkWhenStill(Cursor seen, int check) {
+        leaveState = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
             if (state != State.RUNNING) {
                 return;
             }
             boolean isStill = isStillAt(seen);
             // Schedule the next check in any case, because parking may be refused. The count starts again at 1 when the
             // cursor has moved, and after each attempt to park.
-            watch(cursor(), isStill ? check % CHECKS + 1 : 1);
+            parkWhenStill(cursor(), isStill ? check % CHECKS + 1 : 1);
             if (isStill && check == CHECKS) {
                 // Ask, without a wait, if the stream really ends at the cursor and allows parking. An event may be
                 // delivered before the response comes, so check the cursor again then.
@@ -195,7 +195,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
         parkedSeam = seam;
         // After the wake-up, resume at the cursor. -1 asks for no tail.
         request = new SubscribeRequest(at.toString(), -1, request.view(), request.closeOnGap(), request.slow());
-        leave = parking.park(name, at, () -> {
+        leaveState = parking.park(name, at, () -> {
             if (state == State.PARKED) {
                 enter(State.QUEUED);
                 drained();

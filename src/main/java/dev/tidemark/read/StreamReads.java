@@ -226,7 +226,7 @@ public final class StreamReads implements Reads, Audits.Port {
                 return later.future();
             }
             String filter = request.filter();
-            StreamSource read = filter == null ? source : thinned(source.stream(), Filter.parse(filter));
+            StreamSource read = filter == null ? source : filteredSource(source.stream(), Filter.parse(filter));
             if (catchesUp) {
                 read.markCatchingUp();
             }
@@ -270,7 +270,7 @@ public final class StreamReads implements Reads, Audits.Port {
             // from NONE, which is zero. The fallback opens the stream.
             return endsInArchive(source.stream())
                             && !Position.max(from, through).isAfter(source.watermark())
-                    ? Unread.NONE.and(RangeRead.ofArchive(source, from), through, after == null)
+                    ? Unread.NONE.plusScan(RangeRead.ofArchive(source, from), through, after == null)
                     : Unread.read(this, name, after, through, view);
         });
     }
@@ -545,7 +545,7 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     /** Returns a source whose reads of the archive may leave out events that don't match the filter. */
-    private StreamSource thinned(LiveStream stream, Filter filter) {
+    private StreamSource filteredSource(LiveStream stream, Filter filter) {
         StreamSource source = source(stream, ports.searchWorkers());
         source.thinBy(filter);
         return source;

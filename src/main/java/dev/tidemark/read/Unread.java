@@ -24,7 +24,7 @@ public record Unread(int count, boolean complete) {
     public static Future<Unread> read(
             Reads reads, StreamName name, @Nullable String after, Position through, View view) {
         return reads.scan(name, new ReadRequest(after, null, null, null, MAX, false, view, true))
-                .compose(scan -> NONE.and(scan, through, after == null));
+                .compose(scan -> NONE.plusScan(scan, through, after == null));
     }
 
     /**
@@ -32,7 +32,7 @@ public record Unread(int count, boolean complete) {
      *
      * @param fromEarliest true if events that retention has removed don't make the count incomplete
      */
-    Future<Unread> and(Reads.Scan scan, Position through, boolean fromEarliest) {
+    Future<Unread> plusScan(Reads.Scan scan, Position through, boolean fromEarliest) {
         return scan.next(MAX - count, PAGE_BYTES).compose(page -> {
             int sum = count;
             boolean hasNotice = false;
@@ -48,7 +48,7 @@ public record Unread(int count, boolean complete) {
             Unread all = new Unread(sum, complete && page.complete() && isWhole && !hasNotice);
             return page.end() || sum >= MAX || !page.complete()
                     ? Future.succeededFuture(all)
-                    : all.and(scan, through, fromEarliest);
+                    : all.plusScan(scan, through, fromEarliest);
         });
     }
 }

@@ -366,7 +366,7 @@ public final class Shard {
         Consumer<String> deployed = verticle -> steps.undoBy(() -> vertx.undeploy(verticle));
         AdoptedSources.Ports adoption = new AdoptedSources.Ports(
                 streams,
-                new AdoptedStreams(keepers, streams, catalog, storage.keyNotes()),
+                new AdoptedStreams(keepers, streams, catalog, storage.keyStates()),
                 reads,
                 storage.rules().trimmable(),
                 options.data());
@@ -675,7 +675,7 @@ public final class Shard {
 
         @Override
         public boolean hasEventsOnlyHere() {
-            return storage.hasUrgent() || liveLog.waitsForTier();
+            return storage.hasEventsOnlyHere() || liveLog.waitsForTier();
         }
 
         @Override

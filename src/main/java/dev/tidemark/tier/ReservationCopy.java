@@ -94,7 +94,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
      * True if an owner has moved from this run of Redis to another one. That owner may still be serving there, without
      * checking the tier.
      */
-    public boolean hasLeft(String run) {
+    public boolean hasMovedFrom(String run) {
         // Index 0 is the present run. Only the later entries are runs that were left.
         return !run.isEmpty() && runs.indexOf(digest(run)) > 0;
     }

@@ -160,7 +160,7 @@ final class S3Store implements ObjectStore {
         } catch (S3Exception e) {
             String request = url + " refuses to " + what;
             String response = (e.statusCode() + " " + code(e)).trim();
-            throw mayPass(e) ? new IOException(request + ": " + response, e) : new Refused(request, response, e);
+            throw isTemporary(e) ? new IOException(request + ": " + response, e) : new Refused(request, response, e);
         } catch (SdkException | UncheckedIOException e) {
             throw new IOException(url + " can't be asked to " + what + ": " + e.getMessage(), e);
         }
@@ -175,7 +175,7 @@ final class S3Store implements ObjectStore {
     /**
      * True if the error may be temporary, so that a later retry can succeed. 501 means "not implemented", which stays.
      */
-    private static boolean mayPass(S3Exception e) {
+    private static boolean isTemporary(S3Exception e) {
         int status = e.statusCode();
         return (status >= 500 && status != 501)
                 || status == 408

@@ -65,7 +65,7 @@ public final class TierOwner {
     /** The listing that the archives were restored from, until uploads begin. */
     private @Nullable TierListing restored;
 
-    /** The claims that {@link #newest} has last listed, oldest first. */
+    /** The claims that {@link #listNewestClaim} has last listed, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
 
     /** The newest copy of the shard's id reservation in that same listing. */
@@ -131,7 +131,7 @@ public final class TierOwner {
 
     /**
      * The newest event in the streams' folders that this data directory, or a copy of it, has uploaded. Call {@link
-     * #newest} first.
+     * #listNewestClaim} first.
      */
     public Position newestUploaded(TierListing listing) {
         // Find the highest epoch that another server has had. Every segment with a higher epoch was stored by this data
@@ -223,29 +223,29 @@ public final class TierOwner {
     }
 
     /** Lists the claims, and returns the name of the newest; empty if no server has ever used the store. */
-    public String newest() throws IOException {
+    public String listNewestClaim() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
         claims = claimsIn(listing);
         copy = ReservationCopy.newestIn(listing);
         return last(claims);
     }
 
-    /** The copy of a shard's reservation that {@link #newest} has found. */
+    /** The copy of a shard's reservation that {@link #listNewestClaim} has found. */
     public ReservationCopy newestCopy() {
         return copy;
     }
 
-    /** True if the claim that {@link #newest} has found marks a clean stop, so that no owner serves. */
+    /** True if the claim that {@link #listNewestClaim} has found marks a clean stop, so that no owner serves. */
     public boolean isNewestAStop() {
         return last(claims).endsWith(STOPPED);
     }
 
-    /** True if the claim that {@link #newest} has found belongs to this server. */
+    /** True if the claim that {@link #listNewestClaim} has found belongs to this server. */
     public boolean isNewestOurs() {
         return last(claims).endsWith("_" + server);
     }
 
-    /** The shard's epoch in the claim that {@link #newest} has found; 0 if that isn't the claim of a shard. */
+    /** The shard's epoch in the claim that {@link #listNewestClaim} has found; 0 if that isn't the claim of a shard. */
     public long newestShardEpoch() {
         return shardEpochOf(claims);
     }
@@ -269,7 +269,7 @@ public final class TierOwner {
         return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }
 
-    /** The objects that can be deleted: old claims that {@link #newest} has seen, and segments that came too late. */
+    /** The objects that can be deleted: old claims that {@link #listNewestClaim} has seen, and segments that came too late. */
     public List<String> outdated() {
         return Stream.concat(late.stream(), claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream())
                 .map(ObjectStore.Stored::name)
@@ -290,7 +290,7 @@ public final class TierOwner {
         return claims.isEmpty() ? "" : claims.get(claims.size() - 1).name();
     }
 
-    /** Stores this server's claim, with the number after that of {@code newest}, the result of {@link #newest}. */
+    /** Stores this server's claim, with the number after that of {@code newest}, the result of {@link #listNewestClaim}. */
     public void claimAfter(String newest) throws IOException {
         name = after(newest, server);
         store.putText(name, EMPTY, data.resolve("owner.part"));
@@ -307,7 +307,7 @@ public final class TierOwner {
      * @throws IOException if another server owns the tier by now
      */
     public void markCleanStop(StopMark mark) throws IOException {
-        String newest = newest();
+        String newest = listNewestClaim();
         if (!newest.equals(name)) {
             throw lostTo(newest);
         }
@@ -322,7 +322,7 @@ public final class TierOwner {
     }
 
     /**
-     * The marker of a clean stop in the claim that {@link #newest} has found. Null if there is none, or if the restored
+     * The marker of a clean stop in the claim that {@link #listNewestClaim} has found. Null if there is none, or if the restored
      * archives don't match it.
      */
     public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
@@ -340,7 +340,7 @@ public final class TierOwner {
      * possible loss.
      */
     public @Nullable StopMark inherit(Predicate<StopMark> isWhole) throws IOException {
-        String newest = newest();
+        String newest = listNewestClaim();
         StopMark mark = newestMark(isWhole);
         if (mark != null) {
             claimAfter(newest);
@@ -369,7 +369,7 @@ public final class TierOwner {
     }
 
     /**
-     * The reason why a single server must not take the tier; empty if it may. Call {@link #newest} first. If a
+     * The reason why a single server must not take the tier; empty if it may. Call {@link #listNewestClaim} first. If a
      * successor has run, this data directory lacks that server's events and deletions, and would mix two histories.
      */
     public String whyOutdated() throws IOException {

@@ -113,7 +113,7 @@ class FoldWorkersTest {
             await(lanes.deploy(vertx, id -> {}));
             Future<Position> trimming = lanes.fold(world.liveStream());
             Future<Void> afterwards =
-                    lanes.of(other.id()).quiet(world.liveStream().id());
+                    lanes.of(other.id()).awaitNoWork(world.liveStream().id());
             await(lanes.fold(other));
             assertEquals(1, world.liveLog.executed(FakeLiveLog.Command.TRIM));
             assertEquals(List.of(false, false), List.of(trimming.isComplete(), afterwards.isComplete()));
@@ -226,9 +226,9 @@ class FoldWorkersTest {
             for (int ended = 0; ended < 2; ended++) {
                 lanes.copySeam(stream);
                 lane.later(1, () -> liveLog.copySeam(stream.id(), archive.watermark()));
-                await(lane.quiet(stream.id()));
+                await(lane.awaitNoWork(stream.id()));
                 await(vertx.timer(200));
-                await(lane.quiet(stream.id()));
+                await(lane.awaitNoWork(stream.id()));
                 assertEquals(
                         2,
                         liveLog.trace().stream()

@@ -104,7 +104,7 @@ public final class FakeAcknowledged implements LastAcknowledged {
             }
 
             @Override
-            public void certain(boolean is) {
+            public void setCertain(boolean is) {
                 written.put(stripe, new Entry(entry(), ordinal(), is));
             }
 

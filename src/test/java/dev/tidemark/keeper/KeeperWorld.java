@@ -383,7 +383,7 @@ public final class KeeperWorld implements FoldCallbacks {
 
     /** Gives the keeper the newest events that a tail has found. */
     public void remember(List<Slice> newest) {
-        keeper.stripe(stream, 0).remember(newest);
+        keeper.stripe(stream, 0).cacheTail(newest);
     }
 
     /** Time passes in steps of the keeper's tick. */

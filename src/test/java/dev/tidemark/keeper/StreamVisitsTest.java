@@ -44,9 +44,9 @@ class StreamVisitsTest {
 
     @Test
     void aChangedStreamComesOnceInTheNextRoundAlsoIfItHasLeft() {
-        all.get("e").changes.stored();
-        all.get("e").changes.stored();
-        all.get("b").changes.stored();
+        all.get("e").changes.storageChanged();
+        all.get("e").changes.storageChanged();
+        all.get("b").changes.storageChanged();
         all.remove("e");
         assertEquals("eba cd ab", String.join(" ", round(), round(), round()));
     }

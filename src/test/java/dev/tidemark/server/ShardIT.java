@@ -817,7 +817,7 @@ class ShardIT {
     void anOwnerThatLostOnlyTheTierIsFencedAndTheNextEpochUploads() throws IOException {
         Host host = owner(1);
         TierOwner undone = new TierOwner(new DirectoryStore(data.resolve("tier/shard-0")), "undone", 2, data);
-        undone.claimAfter(undone.newest());
+        undone.claimAfter(undone.listNewestClaim());
         assertEquals(201, host.produce(0, "1").status());
         Waiting.await().until(() -> host.shards.isFenced(0));
 

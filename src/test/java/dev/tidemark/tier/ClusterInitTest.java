@@ -133,7 +133,7 @@ class ClusterInitTest {
         for (int number = 0; number < SHARDS; number++) {
             MemoryStore shard = shard(number);
             TierOwner owner = new TierOwner(shard, "node", 1, dir);
-            owner.claimAfter(owner.newest());
+            owner.claimAfter(owner.listNewestClaim());
             Restore restore = new Restore(shard, stream -> found.put(stream.stream(), stream.last()));
             var unused = restore.run(Files.createTempDirectory(dir, "shard"), record -> 0);
             StopMark mark = owner.newestMark(restore::hasAllOf);
@@ -257,7 +257,7 @@ class ClusterInitTest {
         stop();
         init();
         TierOwner again = new TierOwner(source, "data", 0, dir);
-        again.claimAfter(again.newest());
+        again.claimAfter(again.listNewestClaim());
         assertRefused("has run since", () -> node(target, SHARDS));
         assertEquals(State.COPYING, init().state());
         assertEquals(List.of(), shard(0).list("owner/"));

@@ -33,7 +33,7 @@ class EndsAfterLossTest {
 
     private TierOwner claim(long shardEpoch) throws IOException {
         TierOwner owner = new TierOwner(store, "node", shardEpoch, data);
-        owner.claimAfter(owner.newest());
+        owner.claimAfter(owner.listNewestClaim());
         return owner;
     }
 
@@ -51,7 +51,7 @@ class EndsAfterLossTest {
         assertEquals(List.of(early), listed(second));
         second.storeEnds(true);
         List<String> late = List.of(upload("a", 20, 1), upload("b", 5, 1));
-        String own = upload("c", 30, second.begin(second.newest()));
+        String own = upload("c", 30, second.begin(second.listNewestClaim()));
 
         TierOwner third = claim(3);
         assertEquals(List.of(early, own), listed(third));
@@ -79,7 +79,7 @@ class EndsAfterLossTest {
         assertEquals(List.of(), listed(second));
         String late = upload("a", 20, 1);
         TierOwner third = new TierOwner(store, "node", 3, data);
-        String seen = third.newest();
+        String seen = third.listNewestClaim();
         second.storeEnds(true);
         third.claimAfter(seen);
 

@@ -47,7 +47,7 @@ class ReservationCopyTest {
                 List.of(3L, 3_221_225_474L, 0L, 1_798_761_605_000L),
                 List.of(copy.claim(), copy.number(), copy.moves(), copy.highMs()));
         assertTrue(copy.isOn("r-p"));
-        assertTrue(copy.hasLeft("p-0"));
+        assertTrue(copy.hasMovedFrom("p-0"));
     }
 
     @Test
@@ -76,14 +76,14 @@ class ReservationCopyTest {
 
     @Test
     void aPrimaryThatIsPromotedAgainMayReportItsFirstRun() {
-        assertTrue(after("p-0", "r-p").hasLeft("p-0"));
-        assertFalse(after("p-0", "r-p", "p-r").hasLeft("p-0"));
-        assertTrue(after("p-0", "r-p", "p-r").hasLeft("r-p"));
+        assertTrue(after("p-0", "r-p").hasMovedFrom("p-0"));
+        assertFalse(after("p-0", "r-p", "p-r").hasMovedFrom("p-0"));
+        assertTrue(after("p-0", "r-p", "p-r").hasMovedFrom("r-p"));
     }
 
     @Test
     void aRunThatRedisDoesNotReportIsNeverLeft() {
-        assertFalse(after("", "r-p").hasLeft(""));
+        assertFalse(after("", "r-p").hasMovedFrom(""));
     }
 
     @Test

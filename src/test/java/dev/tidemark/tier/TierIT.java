@@ -722,11 +722,11 @@ class TierIT {
     @Test
     void aShardsServerThatWasPausedInItsStartTakesNothingFromItsSuccessor() throws IOException {
         TierOwner paused = new TierOwner(store(), "z", 9, dir);
-        String seen = paused.newest();
+        String seen = paused.listNewestClaim();
         TierOwner next = new TierOwner(store(), "a", 10, dir);
-        next.claimAfter(next.newest());
+        next.claimAfter(next.listNewestClaim());
         paused.claimAfter(seen);
-        assertThrows(IOException.class, () -> paused.begin(paused.newest()));
+        assertThrows(IOException.class, () -> paused.begin(paused.listNewestClaim()));
         next.check();
 
         Files.move(dir.resolve("tier"), dir.resolve("unmounted"));
@@ -770,7 +770,7 @@ class TierIT {
 
     private TierOwner claim(long shardEpoch) throws IOException {
         TierOwner owner = new TierOwner(store(), "server" + random.nextInt(1_000_000), shardEpoch, dir);
-        owner.claimAfter(owner.newest());
+        owner.claimAfter(owner.listNewestClaim());
         return owner;
     }
 

@@ -29,7 +29,7 @@ abstract class TierStoreContract extends ObjectStoreContract {
         TierOwner before = null;
         for (int epoch = 1; epoch <= 4; epoch++) {
             TierOwner owner = new TierOwner(store, "server", epoch, dir);
-            owner.claimAfter(owner.newest());
+            owner.claimAfter(owner.listNewestClaim());
             owner.check();
             if (before != null) {
                 assertThrows(IOException.class, before::check);
@@ -66,7 +66,7 @@ abstract class TierStoreContract extends ObjectStoreContract {
                     List.of(3L, 3L, 3L),
                     restored.stream().map(Restore.Restored::events).toList());
             TierOwner next = new TierOwner(store, "next", 0, dir);
-            assertFalse(next.newest().isEmpty());
+            assertFalse(next.listNewestClaim().isEmpty());
             StopMark mark = next.newestMark(any -> true);
             assertNotNull(mark);
             assertTrue(restore.hasAllOf(mark));

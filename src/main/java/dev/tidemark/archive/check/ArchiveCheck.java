@@ -124,7 +124,7 @@ public final class ArchiveCheck implements StreamCheck {
     private int[] list() {
         // A running server may just be creating a file after the verified part.
         int[] listed = Arrays.stream(folder.cycles())
-                .filter(cycle -> !verified.isBefore(cycle, 0))
+                .filter(cycle -> !verified.excludes(cycle, 0))
                 .toArray();
         found.addAll(files.others());
         rules.pruned(Pruning.readMarker(folder.path()));
@@ -236,7 +236,7 @@ public final class ArchiveCheck implements StreamCheck {
                         scan.header.spacing() != RollFileHeader.SPACING,
                         () -> firstUnforced(start),
                         () -> newestDay(start));
-            } else if (verified.isBefore(start.content(), open.next)) {
+            } else if (verified.excludes(start.content(), open.next)) {
                 // The rest of the file lies after the end that the running server has published, and isn't checked.
                 rules.endOfFile(open, false);
                 closeFile(start);

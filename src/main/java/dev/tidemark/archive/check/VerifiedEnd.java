@@ -47,7 +47,7 @@ public record VerifiedEnd(By by, int cycle, long count, Position last) {
     }
 
     /** True if an excerpt of a file lies after the part that is checked. */
-    boolean isBefore(int file, long excerpt) {
+    boolean excludes(int file, long excerpt) {
         return by == By.SERVER && (file > cycle || (file == cycle && excerpt >= count));
     }
 }

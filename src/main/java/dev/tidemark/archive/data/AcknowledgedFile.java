@@ -128,7 +128,7 @@ public final class AcknowledgedFile implements AutoCloseable {
      * know that too.
      */
     public synchronized void markAllUncertain() {
-        slots.forEach((key, slot) -> new Slot(slot, key).certain(false));
+        slots.forEach((key, slot) -> new Slot(slot, key).setCertain(false));
     }
 
     /** True if later acknowledgements may be missing in a slot. */
@@ -208,7 +208,7 @@ public final class AcknowledgedFile implements AutoCloseable {
             return block.getLong(ordinalAt + Long.BYTES) == 0;
         }
 
-        public void certain(boolean is) {
+        public void setCertain(boolean is) {
             block.putLong(ordinalAt + Long.BYTES, is ? 0 : 1);
         }
 
@@ -218,7 +218,7 @@ public final class AcknowledgedFile implements AutoCloseable {
                 if (slots.remove(key) != null) {
                     // Keep the stripe's newest entry in slot 0, so that newest() still covers the deleted stream.
                     reached(block.getLong(entryAt));
-                    certain(true);
+                    setCertain(true);
                     block.putLong(ordinalAt, 0);
                     block.putLong(entryAt, 0);
                     block.putLong(at(slot), 0);

@@ -142,7 +142,7 @@ final class ArchiveParts {
                 return loaded;
             }
             // The newest events are in neither place. Move the row's end back to `left`, and load that shorter state.
-            queue.rows.lose(row, state, left);
+            queue.rows.cutToReadable(row, state, left);
         }
     }
 

@@ -64,7 +64,7 @@ final class Compaction {
      * The last entry number of the old files. Everything that is written during the compaction lies above it.
      *
      * <p>The old files are removed in <i>passes</i>, each of which goes through CHOOSING, COPYING and WAITING. A pass
-     * removes the entries above {@link #gone} up to {@link #leaving}, so {@code gone <= leaving <= cut}. Usually one
+     * removes the entries above {@link #removedThrough} up to {@link #passEnd}, so {@code gone <= leaving <= cut}. Usually one
      * pass removes all old files. If disk space is short, each pass removes only the oldest one.
      */
     private final long cut;
@@ -82,10 +82,10 @@ final class Compaction {
      */
     boolean isComplete;
     /** The last entry number of the files that the current pass removes. */
-    private long leaving;
+    private long passEnd;
 
     /** The last entry number of the files that earlier passes have removed. */
-    private long gone;
+    private long removedThrough;
 
     /** The streams that the current pass must write again, in the order in which it does that. */
     private List<Chosen> chosen = List.of();
@@ -97,7 +97,7 @@ final class Compaction {
      * The queue's last entry when the latest pass had written all its streams; 0 before that. The pass's old files may
      * be removed once the index and the tier have reached this entry.
      */
-    long end;
+    long rewrittenThrough;
 
     /** Begins a new file of the queue. The caller holds the writer's lock, {@link SharedWriter#writing}. */
     Compaction(SharedQueue queue) {
@@ -107,10 +107,10 @@ final class Compaction {
         cut = log.roll();
         // roll() only skips the remaining entry numbers of the current file. The new file exists once an entry is
         // written, and until then the current file couldn't be pruned, because the newest never is. So write an empty
-        // entry. first() writes it now, ahead of all waiting changes.
-        queue.writer().first(List.of(Change.of(EntryHeader.of(EntryHeader.Kind.MARK))));
+        // entry. writeAhead() writes it now, ahead of all waiting changes.
+        queue.writer().writeAhead(List.of(Change.of(EntryHeader.of(EntryHeader.Kind.MARK))));
         // Reset the counts that made this compaction due: the bytes written, and the time of the first removal.
-        queue.rows.beginAnew();
+        queue.rows.resetCompactionCounts();
     }
 
     boolean isDone() {
@@ -130,22 +130,22 @@ final class Compaction {
             case COPYING -> {
                 // The disk has become nearly full during a pass over several files. Narrow the pass to the oldest file,
                 // so that its space is freed sooner.
-                if (isRoomShort && leaving > oldestFileEnd()) {
+                if (isRoomShort && passEnd > oldestFileEnd()) {
                     choose(oldestFileEnd());
                 }
                 copy();
             }
             case WAITING -> {
                 // Keep the old files until the new entries are in the index, from which a start reads, and in the tier.
-                if (log.indexed() < end || copiedToTier < end) {
+                if (log.indexed() < rewrittenThrough || copiedToTier < rewrittenThrough) {
                     return false;
                 }
-                isComplete = queue.writer().locked(() -> log.prune(leaving));
-                gone = leaving;
-                if (isComplete && leaving == cut) {
+                isComplete = queue.writer().locked(() -> log.prune(passEnd));
+                removedThrough = passEnd;
+                if (isComplete && passEnd == cut) {
                     removeAside();
                 }
-                state = leaving == cut ? State.DONE : State.CHOOSING;
+                state = passEnd == cut ? State.DONE : State.CHOOSING;
             }
             case DONE -> {}
         }
@@ -164,12 +164,12 @@ final class Compaction {
 
     /** The last entry number of the oldest file that is still to be removed. */
     private long oldestFileEnd() {
-        return Math.min(cut, log.endOfFileAfter(gone));
+        return Math.min(cut, log.endOfFileAfter(removedThrough));
     }
 
     /** Chooses the streams that still need an entry up to the number {@code through}. */
     private void choose(long through) {
-        leaving = through;
+        passEnd = through;
         List<Chosen> all = new ArrayList<>();
         // Tombstones need a new entry too. A stream that is deleted during this loop may be in neither collection when
         // we look. That does no harm, because its tombstone is a new entry, above the cut.
@@ -201,7 +201,7 @@ final class Compaction {
             Row row = chosen.get(next).row;
             RowState now = row.state();
             // Skip a stream that no longer needs the old files, because it was rewritten or removed since choose().
-            if (now.oldestEntry() <= leaving) {
+            if (now.oldestEntry() <= passEnd) {
                 RecentPart recent = now.recent(new Generation(row.generation));
                 some.put(row, recent);
                 // A stream without pieces only has its body copied, which gains nothing from a large step. So its bytes
@@ -215,18 +215,18 @@ final class Compaction {
                 .sorted()
                 .toArray());
         List<Change> changes = new ArrayList<>();
-        some.forEach((row, recent) -> changes.add(again(row, recent, excerpts)));
+        some.forEach((row, recent) -> changes.add(rewriteOf(row, recent, excerpts)));
         // Write and fsync the changes now, ahead of the folds that wait.
-        queue.writer().first(changes);
-        // A change may have written nothing. For example, again() finds all of a stream's entries unreadable, and the
+        queue.writer().writeAhead(changes);
+        // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and the
         // row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the
         // stream's newest header is still in an old file. In that case `copied` stays, and the next step tries these
         // streams again.
-        boolean isStepDone = some.keySet().stream().allMatch(row -> row.state().oldestEntry() > leaving);
+        boolean isStepDone = some.keySet().stream().allMatch(row -> row.state().oldestEntry() > passEnd);
         copied = isStepDone ? next : copied;
         if (copied == chosen.size()) {
             chosen = List.of();
-            end = log.end();
+            rewrittenThrough = log.end();
             state = State.WAITING;
         }
     }
@@ -236,7 +236,7 @@ final class Compaction {
      *
      * @param excerpts the content of the stream's entries, by entry number; unreadable entries are absent
      */
-    private Change again(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
+    private Change rewriteOf(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
         Summary summary = recent.summary();
         // The queue has no events of this stream, so repeating its header is enough.
         if (summary.parts().newest() == 0) {

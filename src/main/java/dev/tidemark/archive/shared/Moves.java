@@ -80,8 +80,8 @@ public final class Moves {
      * Queues a stream for {@link #tend} if its recent part is too large, or its move is unfinished. Called after a
      * fold, and before the stream becomes idle.
      */
-    void folded(Row row, Summary summary) {
-        boolean isOpen = isOpen(row, summary);
+    void queueIfDue(Row row, Summary summary) {
+        boolean isOpen = hasUnfinishedMove(row, summary);
         if (isOpen || isLarge(summary)) {
             synchronized (this) {
                 (isOpen ? awaitingTier : due).add(row);
@@ -94,7 +94,7 @@ public final class Moves {
      * read back before their upload.
      */
     void opened(Row row) {
-        if (isOpen(row, row.summary())) {
+        if (hasUnfinishedMove(row, row.summary())) {
             synchronized (this) {
                 due.add(row);
             }
@@ -111,7 +111,7 @@ public final class Moves {
      * True if the stream has an unfinished move: its folder has events above the base. The folder must have been
      * opened.
      */
-    boolean isOpen(Row row, Summary summary) {
+    boolean hasUnfinishedMove(Row row, Summary summary) {
         Base base = summary.base();
         ArchiveAppender folder = base == null ? null : queue.folders.find(row.id());
         return base != null && folder != null && folder.readableThrough().isAfter(base.last());
@@ -169,7 +169,7 @@ public final class Moves {
         // Open the folder, if there is one, because isOpen() needs its end.
         var unused = parts(row).folder();
         try {
-            if (isOpen(row, summary)) {
+            if (hasUnfinishedMove(row, summary)) {
                 resume(row);
             } else if (isLarge(summary)) {
                 move(row);
@@ -177,7 +177,7 @@ public final class Moves {
         } catch (ArchiveException e) {
             // Queue the stream again. An unfinished move keeps the stream from becoming idle, so it can't wait for the
             // next fold.
-            if (row.isYoung() && isOpen(row, row.summary())) {
+            if (row.isYoung() && hasUnfinishedMove(row, row.summary())) {
                 synchronized (this) {
                     awaitingTier.add(row);
                 }
@@ -202,7 +202,7 @@ public final class Moves {
         StreamId id = row.id();
         ArchiveAppender folder = parts(row).folder();
         Summary summary = row.summary();
-        if (isOpen(row, summary)) {
+        if (hasUnfinishedMove(row, summary)) {
             resume(row);
         }
         boolean hasFile = folder != null && folder.totals().cycle != RollFiles.NONE;
@@ -253,9 +253,9 @@ public final class Moves {
     private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
         StoredLoss stored = record.loss(0);
         return !summary.isCertain()
-                && (summary.verifiedOrdinal() > 0
+                && (summary.ordinalBeforeLoss() > 0
                         || stored == null
-                        || stored.through().isBefore(summary.verifiedThrough()));
+                        || stored.through().isBefore(summary.mayReachThrough()));
     }
 
     private ArchiveParts parts(Row row) {
@@ -297,7 +297,7 @@ public final class Moves {
             raiseIfCopied(row);
             if (!row.hasFolder()) {
                 // The tier lacks the new folder. An empty base records that the folder exists, and drops no event.
-                queue.writer().now(Change.ofSummary(row, summary -> summary.with(Base.EMPTY)));
+                queue.writer().writeNow(Change.ofSummary(row, summary -> summary.with(Base.EMPTY)));
             }
         } finally {
             if (!row.hasFolder()) {
@@ -347,7 +347,7 @@ public final class Moves {
                 .archive();
         Base base = Base.at(end, size(id, folder, before));
         queue.writer()
-                .now(Change.ofBody(
+                .writeNow(Change.ofBody(
                         row, rest.bytes(), now -> now.with(base).with(now.end().with(rest.totals()))));
     }
 
@@ -436,7 +436,7 @@ public final class Moves {
     void recordDirect(Row row) {
         Base base = row.summary().base();
         if (base != null && !base.isDirect()) {
-            queue.writer().now(Change.ofSummary(row, now -> now.with(base.direct())));
+            queue.writer().writeNow(Change.ofSummary(row, now -> now.with(base.direct())));
         }
     }
 
@@ -504,7 +504,8 @@ public final class Moves {
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
         try {
             queue.writer()
-                    .now(Change.of(stream.name().value(), stream.generation().number(), header));
+                    .writeNow(
+                            Change.of(stream.name().value(), stream.generation().number(), header));
         } catch (RuntimeException failure) {
             hasFailedEntry = true;
             if (old != null && wasWaiting) {

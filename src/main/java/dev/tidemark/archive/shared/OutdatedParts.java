@@ -58,7 +58,7 @@ final class OutdatedParts {
             return known;
         }
         Found all = new Found(log.written(), new HashMap<>());
-        log.heads(0, all.through, (entry, header, excerpts) -> {
+        log.readHeaders(0, all.through, (entry, header, excerpts) -> {
             Summary.Parts parts = Summary.decode(header.summary()).parts();
             if (parts.body() == entry || parts.newestPiece() == entry) {
                 all.entries

@@ -64,7 +64,7 @@ public final class QueueCatalog implements YoungStreams {
         return state.isYoung()
                 && state.entry() <= queue.log().indexed()
                 && !state.hasLost()
-                && !queue.moves.isOpen(row, state.summary());
+                && !queue.moves.hasUnfinishedMove(row, state.summary());
     }
 
     @Override
@@ -74,7 +74,7 @@ public final class QueueCatalog implements YoungStreams {
             return null;
         }
         RowState state = row.state();
-        return state.isYoung() ? state.summary().of(rows.record(row.head(state))) : null;
+        return state.isYoung() ? state.summary().describe(rows.record(row.head(state))) : null;
     }
 
     /** The saved state of an adopted stream's key, as text; empty if there is none. */

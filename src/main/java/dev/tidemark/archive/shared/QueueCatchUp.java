@@ -22,7 +22,7 @@ public final class QueueCatchUp {
         this.queue = queue;
         if (queue.inTier().entries() != null && queue.log().end() > 0) {
             queue.rows.copiedThrough = queue.log().end();
-            queue.writer().now(Change.of(EntryHeader.of(EntryHeader.Kind.MARK)));
+            queue.writer().writeNow(Change.of(EntryHeader.of(EntryHeader.Kind.MARK)));
         }
     }
 

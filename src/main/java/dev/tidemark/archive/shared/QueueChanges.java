@@ -70,21 +70,21 @@ public final class QueueChanges {
         // An entry is needed only if the folder's size has changed, or the summary doesn't know of the loss yet.
         Summary now = row.summary();
         // Events were moved to the folder, but the base isn't raised yet. Queue the stream for that step.
-        if (queue.moves.isOpen(row, now)) {
-            queue.moves.folded(row, now);
+        if (queue.moves.hasUnfinishedMove(row, now)) {
+            queue.moves.queueIfDue(row, now);
         }
         // An idle stream has only its row, so the summary must have the folder's current size and any loss at the
         // stream's end. Write an entry only if one of the two is new. A finished stream can't have such a loss.
         Base base = now.base();
         Base.Size size = base == null || folder == null ? null : queue.moves.size(stream, folder, now);
-        boolean hasNewLoss = now.end().finish() == null && lostThrough.isAfter(now.verifiedThrough());
+        boolean hasNewLoss = now.end().finish() == null && lostThrough.isAfter(now.mayReachThrough());
         if (!hasNewLoss && (base == null || size == null || size.equals(base.size()))) {
             return CompletableFuture.completedFuture(null);
         }
-        return queue.writer().later(Change.ofSummary(row, before -> {
+        return queue.writer().writeLater(Change.ofSummary(row, before -> {
             Base known = before.base();
             Summary sized = known == null || size == null ? before : before.with(known.with(size));
-            return hasNewLoss ? sized.doubted(lostThrough) : sized;
+            return hasNewLoss ? sized.withSuspectedLoss(lostThrough) : sized;
         }));
     }
 
@@ -118,7 +118,7 @@ public final class QueueChanges {
     public void removeWithFolder(StreamId stream) {
         if (queue.row(stream) != null) {
             queue.writer()
-                    .now(Change.of(
+                    .writeNow(Change.of(
                             stream.name().value(),
                             stream.generation().number(),
                             header -> header == null ? null : header.gone(queue.wallMs())));
@@ -135,7 +135,8 @@ public final class QueueChanges {
                 && row.is(Mark.ENDED_IN_FOLDER)
                 && (row.kind() == EntryHeader.Kind.STREAM || row.is(Mark.LACKS_TOMBSTONE))) {
             queue.writer()
-                    .now(Change.of(row.name, row.generation, header -> header == null ? null : header.tombstone()));
+                    .writeNow(
+                            Change.of(row.name, row.generation, header -> header == null ? null : header.tombstone()));
             rows.unmark(row, Mark.LACKS_TOMBSTONE);
         }
     }
@@ -161,6 +162,6 @@ public final class QueueChanges {
     private CompletableFuture<Void> change(
             StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> next) {
         return queue.writer()
-                .later(Change.of(stream.name().value(), stream.generation().number(), next));
+                .writeLater(Change.of(stream.name().value(), stream.generation().number(), next));
     }
 }

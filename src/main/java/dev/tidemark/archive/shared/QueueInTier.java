@@ -19,7 +19,7 @@ public final class QueueInTier {
     }
 
     /** Sets the copy from which entries are read if the disk lacks them. */
-    public void copiedTo(QueueCopy copy) {
+    public void setCopy(QueueCopy copy) {
         queue.log().copy = copy;
     }
 

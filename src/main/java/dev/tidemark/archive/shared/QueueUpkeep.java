@@ -85,12 +85,12 @@ public final class QueueUpkeep {
      * Records that retention has pruned events which outdated entries may still hold, so that a compaction removes them
      * in time.
      */
-    void pruned() {
+    void recordPruning() {
         // If removedMs is set, a compaction is scheduled already. Otherwise write a GONE entry that belongs to no
         // stream. Applying that entry sets removedMs, also after a restart.
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer()
-                    .later(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
+                    .writeLater(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
         }
     }
 
@@ -178,7 +178,7 @@ public final class QueueUpkeep {
         Set<Row> moved = queue.moves.direct;
         moved.removeIf(row -> row.kind() != EntryHeader.Kind.STREAM);
         queue.writer()
-                .first(moved.stream()
+                .writeAhead(moved.stream()
                         .filter(row -> !copied.apply(row.header().id())
                                 .isBefore(row.summary().last()))
                         .sorted(Comparator.comparingLong(row -> row.generation))
@@ -233,7 +233,7 @@ public final class QueueUpkeep {
     private boolean compact(long copied, long spareBytes) {
         Compaction running = Objects.requireNonNull(compaction);
         boolean more = running.step(copied, spareBytes < SHORT_BYTES);
-        compactedThrough = Math.max(compactedThrough, running.end);
+        compactedThrough = Math.max(compactedThrough, running.rewrittenThrough);
         if (running.isDone()) {
             compaction = null;
             queue.log().usedCopy.set(false);

@@ -58,7 +58,7 @@ final class RecentBlocks {
     private long bytesMax;
 
     /** Drops all blocks, and sets the limit for the next ones. */
-    synchronized void beginAnew(long limitBytes) {
+    synchronized void reset(long limitBytes) {
         byFirstEntry.clear();
         oldestFirst.clear();
         bytes = 0;

@@ -110,7 +110,7 @@ record RowState(
      * again or recorded them as lost.
      */
     boolean hasLost() {
-        return watermark != null && summary().verifiedOrdinal() > 0;
+        return watermark != null && summary().ordinalBeforeLoss() > 0;
     }
 
     /**
@@ -211,8 +211,8 @@ record RowState(
     }
 
     /** The state with the suspicion that events after the last one are lost, up to {@code through}. */
-    RowState doubted(Position through) {
-        byte[] next = summary().doubted(through).encode();
+    RowState withSuspectedLoss(Position through) {
+        byte[] next = summary().withSuspectedLoss(through).encode();
         return new RowState(entry, attributes, keyState, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
     }
 
@@ -222,7 +222,7 @@ record RowState(
      */
     RowState forIdle(long copiedThrough) {
         Position copied = entry <= copiedThrough ? null : copiedBefore;
-        return summary().verifiedOrdinal() > 0
+        return summary().ordinalBeforeLoss() > 0
                 ? this
                 : new RowState(entry, attributes, keyState, lifeFromMs, encoded, pieces, null, copied, marks);
     }

@@ -58,7 +58,7 @@ final class Rows {
     private String lastAttributes = "";
 
     /** Number of entries other than pieces since the last upload that {@link #ENTRIES_DUE} caused. */
-    private int wholeEntries;
+    private int nonPieceEntries;
 
     /** True if a tombstone was applied since the upkeep last checked. */
     boolean hasBuried;
@@ -120,9 +120,9 @@ final class Rows {
         // The weight includes the body, so subtract that unless this very entry holds the body.
         writtenBytes += weight - (parts.body() == entry ? 0 : parts.bodyBytes()) + Math.max(0, pieceBytes);
         long folderBefore = known == null ? 0 : old.folderBytes();
-        wholeEntries += parts.newestPiece() == entry ? 0 : 1;
-        if (wholeEntries >= ENTRIES_DUE) {
-            wholeEntries = 0;
+        nonPieceEntries += parts.newestPiece() == entry ? 0 : 1;
+        if (nonPieceEntries >= ENTRIES_DUE) {
+            nonPieceEntries = 0;
             awaitedThrough = entry;
         }
         // The entry creates the stream, changes its record or deletes it. Such entries are uploaded at once.
@@ -170,7 +170,7 @@ final class Rows {
      */
     void doubt(Position through) {
         for (Row row : streams()) {
-            row.change(now -> now.entry() < doubtedThrough ? now.doubted(through) : now);
+            row.change(now -> now.entry() < doubtedThrough ? now.withSuspectedLoss(through) : now);
         }
     }
 
@@ -186,7 +186,7 @@ final class Rows {
      * Records that a stream's parts can be read only up to the totals {@code left}. Does nothing if the row's parts
      * have changed since {@code seen}.
      */
-    void lose(Row row, RowState seen, ArchiveTotals left) {
+    void cutToReadable(Row row, RowState seen, ArchiveTotals left) {
         row.change(now -> now.hasPartsOf(seen) ? now.cutTo(left) : now);
     }
 
@@ -196,7 +196,7 @@ final class Rows {
     }
 
     /** Resets the counts that trigger a compaction, because one has just begun. */
-    void beginAnew() {
+    void resetCompactionCounts() {
         writtenBytes = 0;
         removedMs = Long.MAX_VALUE;
         // Also drop the timers of deleted streams, and those that an earlier timer has replaced.

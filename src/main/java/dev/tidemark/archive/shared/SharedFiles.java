@@ -121,7 +121,7 @@ public final class SharedFiles implements Folders {
         StreamRecord index = oldIndex == null ? draft(StreamName.SHARED_INDEX, generation) : oldIndex;
         SharedQueue queue = SharedQueue.over(
                 generation, archives.stream(entries), archives.stream(index), this, options, worker, archives::wallMs);
-        copies.apply(entries.id()).ifPresent(queue.inTier()::copiedTo);
+        copies.apply(entries.id()).ifPresent(queue.inTier()::setCopy);
         // An automatic queue is created only once the shard has many streams; see beginPieces(). Until then, nothing is
         // written, and the queue accepts no stream.
         if (there == null && options.isAuto()) {

@@ -167,7 +167,7 @@ final class SharedLog {
         written = Math.max(entries.verifiedThrough().ms(), indexed());
         // The numbers are stored as the milliseconds of ids, so they begin at the earliest time that an id can have.
         assigned = Math.max(EventId.EPOCH_MS, written);
-        heads(0, written, to);
+        readHeaders(0, written, to);
     }
 
     /** The newest entry that was written, also if it is lost by now. */
@@ -176,7 +176,7 @@ final class SharedLog {
     }
 
     /** Passes on the headers of a range of entries, from the index where possible. Any thread. */
-    void heads(long after, long through, EntryHandler to) {
+    void readHeaders(long after, long through, EntryHandler to) {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
         while (done < indexed) {
@@ -222,7 +222,7 @@ final class SharedLog {
         }
         long after = Math.max(last - COMPARED_ENTRIES, Math.max(pruned(entries), pruned(index)));
         NavigableMap<Long, EntryHeader> here = new TreeMap<>();
-        heads(after, last, (entry, header, excerpts) -> here.put(entry, header));
+        readHeaders(after, last, (entry, header, excerpts) -> here.put(entry, header));
         Map<Long, EntryHeader> there = new HashMap<>();
         readCopy(after, last, (entry, header, excerpts) -> there.put(entry, header), (from, through) -> {});
         return there.entrySet().stream().allMatch(copied -> {
@@ -452,7 +452,7 @@ final class SharedLog {
     }
 
     /** Assigns {@code count} consecutive entry numbers within one file, and returns the first. */
-    long take(int count) {
+    long assignNumbers(int count) {
         // The index's newest file counts only if it belongs to the same range of numbers as the newest file of entries.
         long indexBytes = indexed() > beforeFileOf(end()) ? index.newestFileBytes() : 0;
         // `full` is true if the newest file has reached its size, and the next number would still go into that file.
@@ -466,7 +466,7 @@ final class SharedLog {
         return assigned - count + 1;
     }
 
-    /** Writes and fsyncs entries under numbers from {@link #take}. */
+    /** Writes and fsyncs entries under numbers from {@link #assignNumbers}. */
     void write(long first, List<byte[]> all) {
         long end = verify();
         long ordinal = entries.lastOrdinal(0);

@@ -199,7 +199,7 @@ public final class SharedQueue {
     /** Drops the blocks that are kept for readers, and sets the limit for the next ones. */
     public void keepBlocks(long bytesMax) {
         if (log != null) {
-            log.recent.beginAnew(bytesMax);
+            log.recent.reset(bytesMax);
         }
     }
 

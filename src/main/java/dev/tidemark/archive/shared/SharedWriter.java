@@ -70,7 +70,7 @@ final class SharedWriter {
     }
 
     /** Queues a change for a worker to write soon. Changes are written in the order of these calls. */
-    CompletableFuture<Void> later(Change change) {
+    CompletableFuture<Void> writeLater(Change change) {
         waiting.add(change);
         if (asked.compareAndSet(false, true)) {
             worker.execute(() -> {
@@ -114,7 +114,7 @@ final class SharedWriter {
             }
             foldBytes -= fold.bytes();
         }
-        var unused = later(fold);
+        var unused = writeLater(fold);
     }
 
     /**
@@ -146,7 +146,7 @@ final class SharedWriter {
     }
 
     /** Writes a change. Blocks. */
-    void now(Change change) {
+    void writeNow(Change change) {
         waiting.add(change);
         flush(change);
         await(change.done());
@@ -184,7 +184,7 @@ final class SharedWriter {
      * Writes changes of the upkeep now, ahead of all waiting changes. They may use more of the disk's reserve than
      * other changes. Blocks until all are fsynced, and throws if one has failed.
      */
-    void first(List<Change> changes) {
+    void writeAhead(List<Change> changes) {
         Queue<Change> left = new ArrayDeque<>(changes);
         while (!left.isEmpty()) {
             List<Change> round = takeRound(left);
@@ -211,7 +211,7 @@ final class SharedWriter {
     /**
      * Writes one round, and completes the futures of its changes. The caller holds {@link #writing}.
      *
-     * @param isUpkeep true for the changes of {@link #first}
+     * @param isUpkeep true for the changes of {@link #writeAhead}
      */
     private void write(List<Change> round, boolean isUpkeep) {
         try {
@@ -296,7 +296,7 @@ final class SharedWriter {
 
     /** Numbers the staged entries, writes and fsyncs them, and then applies them to the rows. */
     private void write(List<EntryHeader> headers, List<Change> bodies) {
-        long first = log.take(headers.size());
+        long first = log.assignNumbers(headers.size());
         List<byte[]> entries = new ArrayList<>();
         for (int i = 0; i < headers.size(); i++) {
             byte[] body = bodies.get(i).excerpts();

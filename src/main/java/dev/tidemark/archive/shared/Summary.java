@@ -28,17 +28,17 @@ import org.jspecify.annotations.Nullable;
  * archive may lack its newest events. Suppose that events 1 to 80 were archived, and the piece with 76 to 80 becomes
  * unreadable. Then {@code end} goes back to event 75, {@code verifiedThrough} is the id of event 80, and
  * {@code verifiedOrdinal} is 80 ({@link #cutTo}). If a loss is only suspected, {@code verifiedThrough} alone is set
- * ({@link #doubted}). Later folds reset each of the two once they reach it ({@link #folded}).
+ * ({@link #withSuspectedLoss}). Later folds reset each of the two once they reach it ({@link #folded}).
  *
  * <p>Format 8 is the version of the stored data that introduced pieces and bases. A young stream has only one stripe,
  * so a 0 in calls such as {@code lastOrdinal(0)} is that stripe.
  *
  * @param end the totals of the whole archive, folder and recent part together
  * @param base the point at which the recent part begins; null if the stream has no folder
- * @param verifiedThrough events up to here existed, or may have existed
- * @param verifiedOrdinal the highest ordinal that was archived before a loss; 0 once all are accounted for
+ * @param mayReachThrough events up to here existed, or may have existed
+ * @param ordinalBeforeLoss the highest ordinal that was archived before a loss; 0 once all are accounted for
  */
-record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrough, long verifiedOrdinal) {
+record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrough, long ordinalBeforeLoss) {
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
 
     /**
@@ -182,15 +182,15 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
     }
 
     Summary with(Parts next) {
-        return new Summary(next, end, base, verifiedThrough, verifiedOrdinal);
+        return new Summary(next, end, base, mayReachThrough, ordinalBeforeLoss);
     }
 
     Summary with(Base next) {
-        return new Summary(parts, end, next, verifiedThrough, verifiedOrdinal);
+        return new Summary(parts, end, next, mayReachThrough, ordinalBeforeLoss);
     }
 
     Summary with(End next) {
-        return new Summary(parts, next, base, verifiedThrough, verifiedOrdinal);
+        return new Summary(parts, next, base, mayReachThrough, ordinalBeforeLoss);
     }
 
     /** True if this archive has events or ordinals beyond the given totals. */
@@ -200,7 +200,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
 
     /**
      * The summary after the newest excerpts turned out to be unreadable. The end goes back to the readable part. The
-     * old end is remembered in {@link #verifiedThrough} and {@link #verifiedOrdinal}, so that the fold can search the
+     * old end is remembered in {@link #mayReachThrough} and {@link #ordinalBeforeLoss}, so that the fold can search the
      * live log for the lost events, and no ordinal is assigned twice.
      *
      * @param left the totals of everything that can still be read
@@ -213,8 +213,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                 left.lastOrdinal(0) == 0 ? parts.withBody(0, 0, parts) : parts,
                 end.with(left),
                 base != null && left.lastOrdinal(0) < base.count().lastOrdinal() ? Base.at(left, base.size()) : base,
-                Position.max(end.last, verifiedThrough),
-                Math.max(end.count.lastOrdinal(), verifiedOrdinal));
+                Position.max(end.last, mayReachThrough),
+                Math.max(end.count.lastOrdinal(), ordinalBeforeLoss));
     }
 
     /**
@@ -222,11 +222,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
      * happens, for example, when an entry of an unknown stream is unreadable. A finished stream is unchanged, because
      * nothing follows a finish.
      */
-    Summary doubted(Position through) {
+    Summary withSuspectedLoss(Position through) {
         // The position must lie after the last event, even if `through` doesn't. Otherwise isCertain() wouldn't notice
         // the suspicion.
-        Position verified = Position.max(Position.max(through, end.last.next()), verifiedThrough);
-        return end.finish != null ? this : new Summary(parts, end, base, verified, verifiedOrdinal);
+        Position verified = Position.max(Position.max(through, end.last.next()), mayReachThrough);
+        return end.finish != null ? this : new Summary(parts, end, base, verified, ordinalBeforeLoss);
     }
 
     /**
@@ -234,7 +234,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
      * events are normally moved to its folder only while this is true.
      */
     boolean isCertain() {
-        return verifiedOrdinal == 0 && !verifiedThrough.isAfter(end.last);
+        return ordinalBeforeLoss == 0 && !mayReachThrough.isAfter(end.last);
     }
 
     /**
@@ -251,7 +251,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
         // A fold may archive a loss that no event follows. The excerpt with that loss could be damaged later, so the
         // summary keeps the loss's end too. The last two arguments below reset verifiedThrough and verifiedOrdinal,
         // each as soon as the archive has reached it.
-        Position verified = Position.max(verifiedThrough, lostThrough);
+        Position verified = Position.max(mayReachThrough, lostThrough);
         return new Summary(
                 parts,
                 End.of(
@@ -262,11 +262,11 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
                         finished == null ? end.finish : finished),
                 base,
                 verified.isAfter(totals.last) ? verified : Position.ZERO,
-                totals.lastOrdinal(0) >= verifiedOrdinal ? 0 : verifiedOrdinal);
+                totals.lastOrdinal(0) >= ordinalBeforeLoss ? 0 : ordinalBeforeLoss);
     }
 
     /** Describes the stream for callers that don't open its archive, such as listings and retention. */
-    YoungStreams.Young of(StreamRecord record) {
+    YoungStreams.Young describe(StreamRecord record) {
         RollFiles files = RollFiles.of(record.fixed().roll());
         Base.Size folder = base == null ? Base.Size.NONE : base.size();
         // `oldest` is the cycle of the oldest roll file, which retention would remove first. Without events in a
@@ -301,7 +301,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position verifiedThrou
         if (end.finish != null) {
             to.text(end.finish);
         }
-        to.position(verifiedThrough).number(verifiedOrdinal);
+        to.position(mayReachThrough).number(ordinalBeforeLoss);
         // The second line of the layout. It is left out if the stream doesn't need it, so that releases before format 8
         // can read the summary.
         if (base != null || parts.covered > 0 || parts.newestPiece > 0) {

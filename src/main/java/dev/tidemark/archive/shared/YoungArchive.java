@@ -284,13 +284,13 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public long verifiedOrdinal(int stripe) {
-        return dispatch(folder -> folder.verifiedOrdinal(stripe), now -> now.summary.verifiedOrdinal());
+        return dispatch(folder -> folder.verifiedOrdinal(stripe), now -> now.summary.ordinalBeforeLoss());
     }
 
     @Override
     public Position verifiedThrough() {
         return Position.max(
-                watermark(), dispatch(ArchiveAppender::verifiedThrough, now -> now.summary.verifiedThrough()));
+                watermark(), dispatch(ArchiveAppender::verifiedThrough, now -> now.summary.mayReachThrough()));
     }
 
     @Override
@@ -520,7 +520,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     public void force() {
         Change change = forceOrChange();
         if (change != null) {
-            queue.writer().now(change);
+            queue.writer().writeNow(change);
         }
     }
 
@@ -559,7 +559,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         // The usual case: the stream has a body already, and the fold adds a piece. That isn't possible after the
         // newest parts were lost (verifiedOrdinal > 0), because the row still lists them. A new body replaces them.
-        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.verifiedOrdinal() == 0) {
+        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.ordinalBeforeLoss() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
         // Otherwise write a body: the stream's existing recent part, if any, followed by this fold's excerpts.
@@ -602,7 +602,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             folder().publish(watermark);
         } else if (watermark.equals(now.summary.last())) {
             // The events became visible with their fsync, so there is nothing to publish. Only check if a move is due.
-            queue.moves.folded(now.row, now.summary);
+            queue.moves.queueIfDue(now.row, now.summary);
         } else {
             throw new IllegalArgumentException(
                     id + " is forced up to " + now.summary.last() + ": W can't become " + watermark);
@@ -631,7 +631,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
                     if (!folder.removed().equals(before)) {
                         // Outdated entries of the shared queue may still hold the pruned events, so schedule a
                         // compaction.
-                        queue.upkeep().pruned();
+                        queue.upkeep().recordPruning();
                     }
                     return oldestEnds;
                 },

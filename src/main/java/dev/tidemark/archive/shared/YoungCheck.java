@@ -64,11 +64,11 @@ final class YoungCheck implements StreamCheck {
         StripeCount count = now.count();
         StripeCount there = loaded.archive().totals().of(0);
         List<Finding> found = new ArrayList<>();
-        if (now.verifiedOrdinal() > count.lastOrdinal()) {
+        if (now.ordinalBeforeLoss() > count.lastOrdinal()) {
             found.add(finding(
                     Finding.Kind.MISSING,
                     now.last(),
-                    "events up to " + generation.idText(now.verifiedThrough()) + " are lost, or may be"));
+                    "events up to " + generation.idText(now.mayReachThrough()) + " are lost, or may be"));
         }
         if (there.lost() > count.lost()) {
             found.add(finding(

@@ -49,6 +49,6 @@ public record ArchiveView(Position watermark, ArchiveTotals end, MissingFiles mi
     }
 
     ArchiveCount count() {
-        return new ArchiveCount(end.last, end.stripes(), missing.unasked());
+        return new ArchiveCount(end.last, end.stripes(), missing.lostEvents());
     }
 }

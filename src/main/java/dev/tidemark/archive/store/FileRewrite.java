@@ -49,7 +49,7 @@ final class FileRewrite {
      *
      * @param isDamaged true to keep the old file beside the new one; otherwise it is kept only if it has holes
      */
-    void keep(ExcerptReader from, ArchiveTotals to, boolean isDamaged) throws IOException {
+    void rewriteUpTo(ExcerptReader from, ArchiveTotals to, boolean isDamaged) throws IOException {
         AtomicBoolean hasHoles = new AtomicBoolean();
         Content readable = copy -> {
             hasHoles.set(copy(from, to, copy));

@@ -204,7 +204,7 @@ public final class FolderSweep {
 
     /** Begins the copy of the current file, which has about {@code size} bytes. Holds the archive's write lock. */
     private void begin(FileLease lease, int file, long size) throws IOException {
-        owner.alone(() -> {
+        owner.underWriteLock(() -> {
             needRoom(size);
             rewrites = files.rewrites();
             Disk.createDirectories(aside.path());
@@ -253,7 +253,7 @@ public final class FolderSweep {
     /** Adds the newest excerpts, and replaces the file. Call this only between folds. */
     public Next swap() throws IOException {
         FileRewrite.NewFile to = Objects.requireNonNull(copy);
-        owner.alone(() -> {
+        owner.underWriteLock(() -> {
             // Give up if the archive has lost files, or if a recovery or repair has replaced files since the copy
             // began.
             if (!owner.verify().equals(owner.watermark()) || files.rewrites() != rewrites) {
@@ -289,7 +289,7 @@ public final class FolderSweep {
 
     /** Names the files that may still have erased payloads; empty if there are none. */
     public String trouble() throws IOException {
-        owner.alone(() -> {
+        owner.underWriteLock(() -> {
             for (String name : folder.names()) {
                 if (name.contains(ArchiveFolder.DAMAGED)
                         && RollFileHeader.isFollowedByData(folder.path().resolve(name))) {

@@ -17,12 +17,12 @@ import java.util.List;
  *
  * @param events number of these events
  * @param bytes size of the missing files, plus the bytes that sweeps have freed in long files
- * @param unasked events that were lost rather than pruned; omits events of older formats, which have no counts
+ * @param lostEvents events that were lost rather than pruned; omits events of older formats, which have no counts
  * @param earliest oldest event that still exists; {@link Position#ZERO} if there is none
  * @param removed the gaps before that event: first the pruned range, then the lost one; empty if no file is missing
  *     there
  */
-record MissingFiles(long events, long bytes, long unasked, Position earliest, List<Gap> removed) {
+record MissingFiles(long events, long bytes, long lostEvents, Position earliest, List<Gap> removed) {
     static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of());
 
     /** The missing events of an archive without files. */
@@ -99,19 +99,19 @@ record MissingFiles(long events, long bytes, long unasked, Position earliest, Li
         return new MissingFiles(
                 events + Math.max(0, next.events - held.events),
                 bytes + Math.max(0, next.earlierBytes - held.earlierBytes - held.end),
-                unasked + Math.max(0, next.sum(StripeCount::events) - accounted),
+                lostEvents + Math.max(0, next.sum(StripeCount::events) - accounted),
                 earliest,
                 removed);
     }
 
     /** Adds bytes that the totals count, but that a sweep has freed. */
     private MissingFiles freed(long more) {
-        return new MissingFiles(events, bytes + more, unasked, earliest, removed);
+        return new MissingFiles(events, bytes + more, lostEvents, earliest, removed);
     }
 
     /** This with another oldest event. */
     MissingFiles from(Position first) {
-        return new MissingFiles(events, bytes, unasked, first, removed);
+        return new MissingFiles(events, bytes, lostEvents, first, removed);
     }
 
     /** The first event of a file; {@link Position#ZERO} if it has none that can be read. */

@@ -103,8 +103,8 @@ public final class Recovery {
                 }
                 int newest = cycles[cycles.length - 1];
                 // Try three ways, the cheapest first. The first two return null at any doubt.
-                ArchiveTotals end = marker == null ? null : unchanged(newest, marker);
-                end = end == null ? whole(newest) : end;
+                ArchiveTotals end = marker == null ? null : endOfCleanStop(newest, marker);
+                end = end == null ? endOfSmallFile(newest) : end;
                 end = end == null ? check(newest, marker) : end;
                 if (end != null) {
                     // The end of a clean stop was fsynced then. Any other end may exist only in the page cache.
@@ -120,7 +120,7 @@ public final class Recovery {
     }
 
     /** A shortcut: returns the end of the last clean stop if the newest file clearly ends there, and otherwise null. */
-    private @Nullable ArchiveTotals unchanged(int cycle, ArchiveTotals marker) {
+    private @Nullable ArchiveTotals endOfCleanStop(int cycle, ArchiveTotals marker) {
         // The marker must name this file. A single excerpt would be only the file's waypoint, which check() handles.
         if (marker.cycle != cycle || marker.count < 2) {
             return null;
@@ -140,7 +140,7 @@ public final class Recovery {
      * A shortcut: reads a small, intact file whole and returns its end, and otherwise null. After a kill, this spares
      * most streams the cost of opening the queue library.
      */
-    private @Nullable ArchiveTotals whole(int cycle) {
+    private @Nullable ArchiveTotals endOfSmallFile(int cycle) {
         try {
             return FileChannelReader.wholeFile(folder, cycle, through, blockBytes / 4);
         } catch (FileChannelReader.Unclear unclear) {
@@ -191,7 +191,7 @@ public final class Recovery {
             if (!good) {
                 LOG.warn("{} is good up to its excerpt {}, {}; the rest isn't used", file, end.count, end.last);
                 // Copy the good prefix into a new file. `true` keeps the old file beside it, as `.damaged`.
-                rewrite.keep(reader, end, true);
+                rewrite.rewriteUpTo(reader, end, true);
             }
             reader.close();
             return end;
@@ -355,7 +355,7 @@ public final class Recovery {
                 // Rewrite the file only if the failed write has left something after `to`. `false` drops the old file,
                 // unless it has holes.
                 if (reader.read(to.cycle, to.count) != Found.NOTHING || reader.count(to.cycle) != to.count) {
-                    rewrite.keep(reader, to, false);
+                    rewrite.rewriteUpTo(reader, to, false);
                 }
             }
             reader.close();

@@ -282,7 +282,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         if (known != null && found.last.isBefore(known.last)) {
             shortened(known, found);
         }
-        takeUp(found);
+        adoptEnd(found);
         opened = true;
     }
 
@@ -295,7 +295,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         if (!recovery().cut(end, files::has)) {
             return false;
         }
-        takeUp(end);
+        adoptEnd(end);
         return true;
     }
 
@@ -311,7 +311,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /** Adopts an end that the files really have: publishes it, and lets the writer continue there. */
-    private void takeUp(ArchiveTotals end) {
+    private void adoptEnd(ArchiveTotals end) {
         int[] cycles = folder.cycles();
         // Publish the new end at once, with the old knowledge of missing files. The reads below need that view, and
         // their results are then published in a second step.
@@ -707,7 +707,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 throw Disk.failed("the archive of " + id + " can't be mended", e);
             }
             if (isRepaired) {
-                takeUp(end);
+                adoptEnd(end);
                 holes.forget();
                 archive.faults().repaired(id, files.name(end.cycle), 0);
             }
@@ -729,7 +729,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                             folder, archive.blockBytes(), archive.disk(), files.reserveBytes(), event, event)
                     .run(null);
             shortened(known, found);
-            takeUp(found);
+            adoptEnd(found);
             holes.forget();
         } finally {
             writing.unlock();
@@ -743,7 +743,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /** Runs a step of a sweep under the write lock, so that no fold writes and the folder isn't deleted meanwhile. */
-    void alone(Change step) throws IOException {
+    void underWriteLock(Change step) throws IOException {
         writing.lock();
         try {
             verifyFolder();
@@ -756,7 +756,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     /**
      * Replaces a roll file with its swept copy, which must be fsynced and have the same excerpt numbers. Call this
-     * within {@link #alone}.
+     * within {@link #underWriteLock}.
      */
     void swap(ArchiveTotals copied, Path other) throws IOException {
         ArchiveTotals end = view.end().copy();
@@ -765,11 +765,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         isSwapUnforced = true;
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
-            // takeUp() reads the end's fingerprint and the files' sizes again. The newest file needs that, because its
+            // adoptEnd() reads the end's fingerprint and the files' sizes again. The newest file needs that, because its
             // offsets have changed. So does an older file that may be long, because the next day has no file. The size
             // of a long file is read from the file itself, and the sweep may have shrunk it.
             if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
-                takeUp(end);
+                adoptEnd(end);
             }
         });
         forceSwap();
@@ -846,7 +846,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /** Closes the archive for good; {@link Archive#delete} then removes the files. */
-    public void delete() {
+    public void closeForGood() {
         files.delete();
         writing.lock();
         try {

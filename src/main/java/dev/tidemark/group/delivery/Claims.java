@@ -63,7 +63,7 @@ final class Claims {
         if (claim.kind() == Claim.Kind.OWN) {
             var unused = actions.touchConsumer(claim.consumer());
         }
-        List<Position> fresh = freshOnTheWay();
+        List<Position> fresh = skippedAsNotIdle();
         return fresh.isEmpty()
                 ? read(handed)
                 : Fetch.blanksAmong(journaled, fresh).compose(blanks -> {
@@ -91,7 +91,7 @@ final class Claims {
      * Lists the pending events in the claim's range that it would skip, usually as not idle. Blanks among them are
      * dropped anyway.
      */
-    private List<Position> freshOnTheWay() {
+    private List<Position> skippedAsNotIdle() {
         if (!claim.dropsBlanks() || claim.kind() == Claim.Kind.OWN || journaled.source.erasures() == 0) {
             return List.of();
         }

@@ -104,7 +104,7 @@ final class Group {
     final FirstSeenTimes firstSeen = new FirstSeenTimes();
 
     /** True if the {@link ReadAhead} must be read again, because an event above the position was postponed or became due. */
-    boolean outdatesFeed;
+    boolean isReadAheadOutdated;
 
     /**
      * The highest pending id when {@link ErasedJobs} began its last round. That round skips events that aren't
@@ -134,7 +134,7 @@ final class Group {
      * next read finds it again.
      */
     @Nullable
-    Gap gone;
+    Gap lostPendingEvent;
 
     Group(String name, GroupPorts ports) {
         this.name = name;
@@ -153,11 +153,11 @@ final class Group {
     }
 
     /** Builds the change that sets an event's delivery state to any {@link State}, and keeps its key and due time. */
-    Change.SetState hold(TrackedEvent tracked, DeliveryState state) {
-        return hold(tracked, state, tracked.dueMs);
+    Change.SetState stateChange(TrackedEvent tracked, DeliveryState state) {
+        return stateChange(tracked, state, tracked.dueMs);
     }
 
-    Change.SetState hold(TrackedEvent tracked, DeliveryState state, long dueMs) {
+    Change.SetState stateChange(TrackedEvent tracked, DeliveryState state, long dueMs) {
         return new Change.SetState(
                 state,
                 List.of(tracked.id),
@@ -522,7 +522,9 @@ final class Group {
     /** Returns the gap of a lost pending event that stops the group; null if there is none. */
     @Nullable
     Gap stoppingLoss() {
-        return gone != null && settings.stopsAtGap() && pending.containsKey(gone.to()) ? gone : null;
+        return lostPendingEvent != null && settings.stopsAtGap() && pending.containsKey(lostPendingEvent.to())
+                ? lostPendingEvent
+                : null;
     }
 
     /** Adds the changes that rebuild this state, for a snapshot. */
@@ -535,6 +537,6 @@ final class Group {
         to.add(name, new Change.Count(tally));
         consumers.keySet().forEach(consumer -> to.add(name, new Change.Join(consumer)));
         Stream.concat(pending.values().stream(), dead.values().stream())
-                .forEach(tracked -> to.add(name, hold(tracked, tracked.state)));
+                .forEach(tracked -> to.add(name, stateChange(tracked, tracked.state)));
     }
 }

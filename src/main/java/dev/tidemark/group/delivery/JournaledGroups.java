@@ -59,7 +59,8 @@ final class JournaledGroups {
         // The replay may show one of two problems. The journal may be of another generation of the stream. Or records
         // may be lost: the load has met a gap, or a group's positions don't follow each other.
         if (snapshot != null && !snapshot.part().generation().equals(generation)) {
-            beginAnew(generation.isAdopted() && snapshot.part().generation().isAdopted());
+            resetForNewGeneration(
+                    generation.isAdopted() && snapshot.part().generation().isAdopted());
         } else if (found.lacking() || groups.values().stream().anyMatch(group -> group.replayFrom != null)) {
             rewindAfterLoss();
         }
@@ -69,7 +70,7 @@ final class JournaledGroups {
      * Handles a journal that was written for an earlier stream of this name. Its groups are dropped, unless the stream
      * is an adopted key that was recreated. They then start again at the beginning.
      */
-    private void beginAnew(boolean groupsStay) {
+    private void resetForNewGeneration(boolean groupsStay) {
         for (Group old : List.copyOf(groups.values())) {
             apply(old.name, new Change.Drop());
             if (groupsStay) {

@@ -62,7 +62,7 @@ final class PendingActions {
 
     /** Sets an event's delivery state, in memory and in the journal. */
     void mark(TrackedEvent tracked, DeliveryState state) {
-        change(group.hold(tracked, state));
+        change(group.stateChange(tracked, state));
     }
 
     /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
@@ -237,7 +237,7 @@ final class PendingActions {
         gone.entrySet().stream()
                 .filter(event -> group.pending.containsKey(event.getKey()))
                 .findFirst()
-                .ifPresent(event -> group.gone = gapOf(event.getKey(), event.getValue()));
+                .ifPresent(event -> group.lostPendingEvent = gapOf(event.getKey(), event.getValue()));
     }
 
     Gap gapOf(Position id, Gap.Reason reason) {
@@ -295,7 +295,7 @@ final class PendingActions {
                 mark(first, first.state.failed(DueTime.fault(first.dueMs)).dead("due_at"));
             } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.state.due());
-                group.outdatesFeed |= first.id.isAfter(group.position);
+                group.isReadAheadOutdated |= first.id.isAfter(group.position);
                 // Compute the room again when it seems used up, because an event that isn't the first of its key has
                 // used none.
                 room = room > 1 ? room - 1 : group.roomToWake();
@@ -452,7 +452,7 @@ final class PendingActions {
 
     /** Makes a scheduled event's due time now. The event still needs room in {@code max_pending}. */
     void bringForward(TrackedEvent tracked) {
-        change(group.hold(
+        change(group.stateChange(
                 tracked,
                 tracked.state,
                 Math.min(tracked.dueMs, journaled.ports.clock().wallMs())));
@@ -497,7 +497,7 @@ final class PendingActions {
      */
     private void postpone(Set<TrackedEvent> events, long delayMs) {
         long dueMs = journaled.ports.clock().wallMs() + delayMs;
-        events.forEach(tracked -> change(group.hold(tracked, tracked.state.postponed(), dueMs)));
+        events.forEach(tracked -> change(group.stateChange(tracked, tracked.state.postponed(), dueMs)));
         // ErasedJobs has checked only the events that were scheduled at the time. These were held then, and may have
         // been erased before, so they need a check of their own.
         events.stream()
@@ -505,7 +505,7 @@ final class PendingActions {
                 .filter(id -> !id.isAfter(group.erasureCheckedThrough))
                 .forEach(group.mayBeErased::add);
         // After a move back, the read-ahead may have buffered these events for delivery.
-        group.outdatesFeed |= events.stream().anyMatch(tracked -> tracked.id.isAfter(group.position));
+        group.isReadAheadOutdated |= events.stream().anyMatch(tracked -> tracked.id.isAfter(group.position));
         heldAfter(events).forEach(tracked -> mark(tracked, tracked.state.untried()));
     }
 

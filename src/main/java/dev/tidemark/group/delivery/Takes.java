@@ -369,7 +369,7 @@ final class Takes {
      */
     private Outcome serve(QueuedTake next) {
         if (group.settings.paused()) {
-            return nothing(next, null);
+            return waitOrRespondEmpty(next, null);
         }
         Take take = next.take;
         // With on_gap: stop, a pending event that the stream has lost fails every take.
@@ -386,9 +386,9 @@ final class Takes {
             next.hasSoughtErased = true;
             return read(take, erased::step);
         }
-        if (group.outdatesFeed) {
+        if (group.isReadAheadOutdated) {
             // After a move back, an event in the read-ahead was postponed or became due. Read the buffer again.
-            group.outdatesFeed = false;
+            group.isReadAheadOutdated = false;
             readAhead = null;
         }
         // Find out what the take could get now. A search passes buffered events, and reports if it wants another page.
@@ -400,7 +400,9 @@ final class Takes {
         // Due events go first. The group has only their ids, so their payloads may have to be read.
         if (take.max() > 0 && needsFetch(next, offer, unreachable)) {
             next.hasFetched = true;
-            return unreachable == null ? read(take, page -> fetch(offer, take, page)) : nothing(next, unreachable);
+            return unreachable == null
+                    ? read(take, page -> fetch(offer, take, page))
+                    : waitOrRespondEmpty(next, unreachable);
         }
         // New events fill the rest of the take. A take with max 0 only asks if there is something, so it looks for one.
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
@@ -437,7 +439,7 @@ final class Takes {
         if (!hasNews) {
             storeFilterPosition(
                     next, ahead, next.hasTimeLeft() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
-            return nothing(next, room > 0 ? unreachable : null);
+            return waitOrRespondEmpty(next, room > 0 ? unreachable : null);
         }
         // Deliver. New events follow only if all due ones fit, so that they overtake none.
         TakeResponseBuilder builder = responseBuilder(next);
@@ -506,7 +508,7 @@ final class Takes {
      *
      * @param unreachable the failure of a read that the take needed; null if there was none
      */
-    private Outcome nothing(QueuedTake next, @Nullable Throwable unreachable) {
+    private Outcome waitOrRespondEmpty(QueuedTake next, @Nullable Throwable unreachable) {
         String full = BlockageWarnings.fullness(journaled, group);
         if (!full.isEmpty()) {
             journaled.ports.warnings().renew(journaled.id(group), full);

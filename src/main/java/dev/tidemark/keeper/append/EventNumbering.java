@@ -76,13 +76,13 @@ public final class EventNumbering {
         mint.startAfter(opened.lastPossible);
         // New ids must lie after those that an earlier process may have assigned, and after those of a deleted stream
         // of the same name.
-        context.reached(reservation.mintFromMs());
-        context.reached(stream.idsFromMs);
+        context.raiseIdTime(reservation.mintFromMs());
+        context.raiseIdTime(stream.idsFromMs);
         if (opened.lastOrdinal == 0 && !reservation.isAllFolded()) {
             // The stream is empty, and the previous process didn't stop cleanly with everything folded. It may just
             // have deleted a stream of this name whose ids were ahead of the clock. Nothing remembers these ids, so
             // begin above all ids of that process.
-            context.reached(reservation.startMs());
+            context.raiseIdTime(reservation.startMs());
         }
         nextOrdinal = Math.max(opened.lastOrdinal, opened.losses.freeOrdinal()) + 1;
         sequence = opened.sequence;
@@ -293,7 +293,7 @@ public final class EventNumbering {
                 voided.add(append.ordinals());
             }
         }
-        voided.givenFrom(nextOrdinal);
+        voided.forgetFrom(nextOrdinal);
         publishVoided();
     }
 

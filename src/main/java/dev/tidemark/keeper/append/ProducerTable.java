@@ -76,7 +76,7 @@ final class ProducerTable {
     /** Writers that have a waiting request and none in progress. */
     private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
-    private final Deque<PendingAppend> unknown = new ArrayDeque<>(0);
+    private final Deque<PendingAppend> awaitingHistory = new ArrayDeque<>(0);
 
     private HistoryState historyState = HistoryState.NONE;
 
@@ -112,7 +112,7 @@ final class ProducerTable {
 
     /** True if the history should be restored now. */
     boolean wantsHistory(long nowNs) {
-        return historyState == HistoryState.NONE && !unknown.isEmpty() && nowNs >= restoreAtNs;
+        return historyState == HistoryState.NONE && !awaitingHistory.isEmpty() && nowNs >= restoreAtNs;
     }
 
     void restoring() {
@@ -144,7 +144,7 @@ final class ProducerTable {
         }
         if (historyState != HistoryState.WHOLE) {
             if (mayWait(append)) {
-                unknown.add(append);
+                awaitingHistory.add(append);
             }
             return false;
         }
@@ -341,8 +341,8 @@ final class ProducerTable {
      */
     @Nullable
     PendingAppend nextReady(long nowMs, long nowNs) {
-        while (historyState == HistoryState.WHOLE && !unknown.isEmpty()) {
-            PendingAppend append = unknown.remove();
+        while (historyState == HistoryState.WHOLE && !awaitingHistory.isEmpty()) {
+            PendingAppend append = awaitingHistory.remove();
             noLongerWaits(append);
             append.sinceNs = nowNs;
             if (admit(append, nowMs)) {
@@ -414,7 +414,7 @@ final class ProducerTable {
         if (waiting == 0) {
             return;
         }
-        List<PendingAppend> late = take(unknown, append -> ageMs(append, nowNs) > openMs);
+        List<PendingAppend> late = take(awaitingHistory, append -> ageMs(append, nowNs) > openMs);
         failAll(late, "the stream is still being opened; try again");
         late = new ArrayList<>();
         for (PendingRequests requestsOfWriter : requestsByProducer.values()) {
@@ -433,7 +433,7 @@ final class ProducerTable {
 
     /** Removes and returns all waiting requests; the caller responds to them. */
     List<PendingAppend> takeWaiting() {
-        List<PendingAppend> all = take(unknown, append -> true);
+        List<PendingAppend> all = take(awaitingHistory, append -> true);
         requestsByProducer
                 .values()
                 .forEach(requestsOfWriter -> all.addAll(take(requestsOfWriter.waiting, append -> true)));

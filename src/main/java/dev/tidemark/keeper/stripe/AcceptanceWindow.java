@@ -58,7 +58,7 @@ public final class AcceptanceWindow {
      * Marks an event's id and entry id as used. For events that the opening has found, or that were in flight when the
      * window opened.
      */
-    void taken(Event event) {
+    void markUsed(Event event) {
         use(event.id());
         use(event.entry());
     }

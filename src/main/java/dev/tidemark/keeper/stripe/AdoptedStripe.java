@@ -42,7 +42,7 @@ public final class AdoptedStripe extends StripeOwner {
      * The newest event that the archive is known to have had once. It is above the watermark if archive files were
      * lost.
      */
-    private Position once = Position.ZERO;
+    private Position newestEver = Position.ZERO;
 
     private boolean closed;
 
@@ -83,9 +83,9 @@ public final class AdoptedStripe extends StripeOwner {
                 : last == null
                         ? new Entry(Position.ZERO, archived.lastOrdinal(), new byte[0])
                         : new Entry(last.id(), Math.max(last.ordinal(), archived.lastOrdinal()), last.payload());
-        once = archived.once();
+        newestEver = archived.newestEver();
         memory.openEmpty(archived);
-        Gap untold = archived.untold();
+        Gap untold = archived.lossAtEnd();
         if (untold != null) {
             // The archive ends with the record of a loss, and no event follows it. Readers at the stream's end read
             // from memory, so memory must list that loss too. Its ordinals are the archive's last ones.
@@ -96,14 +96,14 @@ public final class AdoptedStripe extends StripeOwner {
         context.published.isReachable = true;
         memory.publish();
         Position end = stream.snapshot().end();
-        if (stream.adoption() == null && once.isAfter(end)) {
+        if (stream.adoption() == null && newestEver.isAfter(end)) {
             // Archive files were lost: the archive once reached beyond its present end. An adopted stream would read
             // its key again, and so find the events or their loss. But this stream only holds the old events of a
             // recreated key, and reads no key. So report the loss here, with ordinals that stand for an unknown number
             // of events.
             OrdinalRange unknown =
                     new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
-            long unused = take(List.of(), List.of(new Loss(0, end, once, unknown, Loss.Kind.UNREAD)));
+            long unused = take(List.of(), List.of(new Loss(0, end, newestEver, unknown, Loss.Kind.UNREAD)));
         }
     }
 
@@ -113,7 +113,7 @@ public final class AdoptedStripe extends StripeOwner {
         return new Opened(
                 newest,
                 stream.snapshot().end(),
-                once,
+                newestEver,
                 stream.createdHere(),
                 !loop.reservation.isCleanStart(),
                 inDoubt,
@@ -227,7 +227,7 @@ public final class AdoptedStripe extends StripeOwner {
     }
 
     @Override
-    public void remember(List<Slice> found) {
+    public void cacheTail(List<Slice> found) {
         if (memory.isOpen()) {
             memory.cacheOlder(found);
         }

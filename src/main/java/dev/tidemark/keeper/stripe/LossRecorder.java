@@ -36,15 +36,15 @@ final class LossRecorder {
     }
 
     /** Stores the opening's loss, if it found one. Completes when the stripe may open, and never fails. */
-    Future<Void> keep(StripeOpening opening) {
+    Future<Void> storeLoss(StripeOpening opening) {
         List<Loss> found = opening.losses.all();
         due = found.stream()
                 .filter(loss -> loss.state() == Loss.State.FOUND)
                 .findFirst()
                 .orElse(null);
         context.published.isStoringLoss = isDue();
-        context.published.isLossOnlyInRedis =
-                !opening.isWitnessed && found.stream().anyMatch(loss -> loss.state() != Loss.State.ARCHIVED);
+        context.published.isLossOnlyInRedis = !opening.isLossVisibleWithoutRecord
+                && found.stream().anyMatch(loss -> loss.state() != Loss.State.ARCHIVED);
         if (!isDue()) {
             return Future.succeededFuture();
         }

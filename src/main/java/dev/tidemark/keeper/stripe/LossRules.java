@@ -47,9 +47,9 @@ final class LossRules {
         FILES_ARE_LOST(e -> when(
                 e.archived().lastOrdinal()
                         > Math.max(e.archived().endOrdinal(), e.key().newestOrdinal()),
-                e.archived().once())),
+                e.archived().newestEver())),
         /** The shared queue has recorded a loss at the end, without an ordinal. */
-        QUEUE_LOST_ITS_END(e -> when(isQueueShort(e), e.archived().once())),
+        QUEUE_LOST_ITS_END(e -> when(isQueueShort(e), e.archived().newestEver())),
         /**
          * A fold has written a higher watermark to Redis than the archive has. That happens if the shared queue's last
          * entry is damaged, which looks like a torn write. If its events are trimmed, nothing else shows them.
@@ -176,8 +176,9 @@ final class LossRules {
 
     /** True if a young stream may once have had events beyond any loss that its archive has recorded. */
     private static boolean isQueueShort(StripeEvidence e) {
-        Gap archived = e.archived().untold();
-        return e.stripe().isYoung() && (archived == null || e.archived().once().isAfter(archived.to()));
+        Gap archived = e.archived().lossAtEnd();
+        return e.stripe().isYoung()
+                && (archived == null || e.archived().newestEver().isAfter(archived.to()));
     }
 
     /** The end of the recorded loss, if that loss was at the stripe's end and the key has no later ordinal. */
@@ -258,7 +259,7 @@ final class LossRules {
         }
         // Widen the range by a loss at the end, and by one that the archive has recorded.
         through = Position.max(through, atEnd);
-        Gap archived = e.archived().untold();
+        Gap archived = e.archived().lossAtEnd();
         if (archived != null) {
             after = Position.min(after, archived.from());
             through = Position.max(through, archived.to());
@@ -366,7 +367,7 @@ final class LossRules {
         // Search two ranges. With a window, earlier arrivals may be folded later, so some ordinals below the archive's
         // highest one are still `open`, and must be in Redis. The second range lies above the archive's highest
         // ordinal.
-        long belowArchived = archived.open().stream()
+        long belowArchived = archived.unarchivedOrdinals().stream()
                 .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
                 .reduce(0, Math::max);
         long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal() + 1);

@@ -52,15 +52,15 @@ public final class Reconnect {
      * The stripe's newest ordinal at the time when Redis was found to have lost entries; -1 if there is no such loss.
      * While it is still the newest ordinal, no later entry shows the loss as a hole, so each fence must mark the loss.
      */
-    private long lackingSince = -1;
+    private long lastOrdinalAtLoss = -1;
 
     /**
      * The rules that recognize lost entries if a restored Redis brings them back. Their ordinals are assigned again by
      * then, so these entries must be removed. These are the rules that the opening has derived.
      */
-    private ReturnedEntryRules givenAtOpening = ReturnedEntryRules.NONE;
-    /** {@link #givenAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
-    private ReturnedEntryRules given = ReturnedEntryRules.NONE;
+    private ReturnedEntryRules returnedRulesAtOpening = ReturnedEntryRules.NONE;
+    /** {@link #returnedRulesAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
+    private ReturnedEntryRules returnedRules = ReturnedEntryRules.NONE;
 
     /** True if the last try found that Redis has less than was acknowledged. */
     private boolean redisLostEntries;
@@ -77,8 +77,8 @@ public final class Reconnect {
 
     /** Records the last entry and the key's position at the opening of the stripe. */
     void opened(Position keyPosition, ReturnedEntryRules given) {
-        givenAtOpening = given;
-        this.given = given;
+        returnedRulesAtOpening = given;
+        this.returnedRules = given;
         startEntry = memory.lastEntry();
         startPosition = keyPosition;
     }
@@ -106,8 +106,8 @@ public final class Reconnect {
         redisLostEntries = false;
         Position lastEntry = memory.lastEntry();
         // True if an earlier reconnect found entries missing, and nothing was appended since. A fold alone doesn't end
-        // this state: in a cluster, the next owner has only what was uploaded. outdateEvidence() ends it.
-        boolean stillLacking = memory.lastOrdinal() == lackingSince;
+        // this state: in a cluster, the next owner has only what was uploaded. markArchived() ends it.
+        boolean stillLacking = memory.lastOrdinal() == lastOrdinalAtLoss;
         // True if the opening skipped an ordinal for a loss at the end, and no event has followed yet.
         boolean endsWithLoss = memory.losses().freeOrdinal() > memory.lastOrdinal();
         List<Event> found = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class Reconnect {
                 .compose(there -> withoutReturned(appender, there))
                 .compose(there -> {
                     redisLostEntries = redisLostEntries(there, lastEntry);
-                    lackingSince = redisLostEntries ? memory.lastOrdinal() : lackingSince;
+                    lastOrdinalAtLoss = redisLostEntries ? memory.lastOrdinal() : lastOrdinalAtLoss;
                     // Mark a loss if entries were found missing now, at the opening, or at an earlier reconnect. The
                     // argument 0 sets no minimum time for the fence.
                     boolean marksLoss = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
@@ -137,8 +137,8 @@ public final class Reconnect {
                     long stored = found.stream().mapToLong(Event::ordinal).reduce(memory.lastOrdinal(), Math::max);
                     // Appends that Redis doesn't have are sent again, with the same ordinals and ids above the fence.
                     // So an entry below the fence with such an ordinal is outdated, should it ever appear.
-                    given = givenAtOpening.and(stored + 1, fence);
-                    lackingSince = isArchived ? -1 : lackingSince;
+                    returnedRules = returnedRulesAtOpening.and(stored + 1, fence);
+                    lastOrdinalAtLoss = isArchived ? -1 : lastOrdinalAtLoss;
                     isArchived = false;
                     refusal = null;
                     trouble = "";
@@ -153,8 +153,8 @@ public final class Reconnect {
      */
     private Future<LiveLogState> withoutReturned(StripeAppender appender, LiveLogState there) {
         boolean isCurrent = there.last().equals(context.acknowledged.entry())
-                && !given.isReturned(context.acknowledged.ordinal(), there.last());
-        return isCurrent ? Future.succeededFuture(there) : given.removeReturned(context, appender, there);
+                && !returnedRules.isReturned(context.acknowledged.ordinal(), there.last());
+        return isCurrent ? Future.succeededFuture(there) : returnedRules.removeReturned(context, appender, there);
     }
 
     /**
@@ -182,7 +182,7 @@ public final class Reconnect {
      * Records that the archive has all events durably. True if the key's fence still marks a loss; the next fence then
      * removes that marker.
      */
-    boolean outdateEvidence() {
+    boolean markArchived() {
         isArchived = lossFence.isAfter(memory.lastEvent());
         return isArchived;
     }

@@ -30,7 +30,7 @@ public final class StripeContext {
     /** Heap bytes of the stripe's acknowledged events. */
     public long heldBytes;
 
-    /** The earliest time for new ids; see {@link #reached}. */
+    /** The earliest time for new ids; see {@link #raiseIdTime}. */
     private long reachedMs;
 
     StripeContext(KeeperStream stream, int index, KeeperLoop loop) {
@@ -54,7 +54,7 @@ public final class StripeContext {
     }
 
     /** Records that new ids must have at least this time. */
-    public void reached(long ms) {
+    public void raiseIdTime(long ms) {
         reachedMs = Math.max(reachedMs, ms);
     }
 

@@ -115,7 +115,7 @@ public final class StripeFrontier {
         long windowMs = stream.settings().acceptanceWindowMs();
         Position streamNewest = several ? stream.newest() : Position.max(tail, stream.reached());
         // This stripe's new ids must not lie before the stream's newest event, and need a reservation there.
-        context.reached(streamNewest.ms());
+        context.raiseIdTime(streamNewest.ms());
         context.loop.reservation.raiseIfNear(streamNewest.ms());
         reached(streamNewest);
         openFromMs = clock.wallMs() - windowMs;
@@ -151,7 +151,7 @@ public final class StripeFrontier {
             if (steps) {
                 stream.idsSteppedMs = wallMs;
             }
-            context.reached(last.ms() + (steps ? 1 : 0));
+            context.raiseIdTime(last.ms() + (steps ? 1 : 0));
         }
     }
 
@@ -169,7 +169,7 @@ public final class StripeFrontier {
             }
             steppedNs = clock.monotonicNs();
         }
-        context.reached(aboveMs);
+        context.raiseIdTime(aboveMs);
         context.loop.reservation.raiseIfNear(aboveMs);
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.limitMs() - 1)));
     }

@@ -221,10 +221,10 @@ public final class StripeKeeper extends StripeOwner {
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
         // After an opening that found a loss, the stored acknowledgement may not have been the stripe's last. This one
         // certainly is.
-        context.acknowledged.certain(true);
+        context.acknowledged.setCertain(true);
         queue.stored(append);
         if (append.finishes) {
-            stream.life.finished(Objects.requireNonNull(Finish.of(last)));
+            stream.life.setFinish(Objects.requireNonNull(Finish.of(last)));
         }
     }
 
@@ -353,7 +353,7 @@ public final class StripeKeeper extends StripeOwner {
         if (state != State.OPENING) {
             return Future.succeededFuture(found);
         }
-        Future<Void> stored = lossRecorder.keep(found);
+        Future<Void> stored = lossRecorder.storeLoss(found);
         keeper.watch(this);
         return stored.map(found);
     }
@@ -364,11 +364,11 @@ public final class StripeKeeper extends StripeOwner {
         context.published.liveLogAtOpening = found.liveLog();
         // Publish the finish. After a loss, also publish a null: a finish that was known earlier may be lost.
         if (found.finish != null || !found.losses.all().isEmpty()) {
-            stream.life.finished(found.finish);
+            stream.life.setFinish(found.finish);
         }
         numbering.open(found);
         memory.open(found);
-        reconnect.opened(found.keyPosition, found.given());
+        reconnect.opened(found.keyPosition, found.returnedRules());
         queue.opened(found.lastOrdinal);
         become(State.OPEN);
         memory.openWindow();
@@ -550,7 +550,7 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     @Override
-    public void remember(List<Slice> newest) {
+    public void cacheTail(List<Slice> newest) {
         if (memory.isOpen()) {
             guard(NONE, () -> memory.cacheOlder(newest));
         }
@@ -580,7 +580,7 @@ public final class StripeKeeper extends StripeOwner {
                 && memory.window() == null
                 && !memory.lastEvent().isAfter(folded)
                 && !stream.losses.atEnd().isAfter(lostThrough);
-        if (isArchived && reconnect.outdateEvidence()) {
+        if (isArchived && reconnect.markArchived()) {
             // The key's last fence still marks events that Redis once lost, although the archive has them now. An idle
             // stream's key may stay in Redis, and the next opening would report a gap. So fence again without that
             // marker. The stream can become idle at a later check.

@@ -112,7 +112,7 @@ public final class StripeMemory {
         if (opened.windowed) {
             AcceptanceWindow sorts = window(opened.tail);
             window = sorts;
-            opened.newest.forEach(sorts::taken);
+            opened.newest.forEach(sorts::markUsed);
         }
         opened.newest.forEach(this::store);
         timeline.seal();
@@ -121,7 +121,7 @@ public final class StripeMemory {
         if (memberProgress != null) {
             // Readers of the spread stream may have learned that order is final up to this frontier. So new ids must
             // lie in a later millisecond.
-            context.reached(frontier().position().ms() + 1);
+            context.raiseIdTime(frontier().position().ms() + 1);
             memberProgress.opened(context.nowMs());
         }
     }
@@ -162,7 +162,7 @@ public final class StripeMemory {
             frontier().raise(frontier().tail());
             AcceptanceWindow opened = window(frontier().tail());
             window = opened;
-            queue.inFlight().forEach(append -> append.minted.forEach(opened::taken));
+            queue.inFlight().forEach(append -> append.minted.forEach(opened::markUsed));
             publish();
         }
     }
@@ -544,7 +544,7 @@ public final class StripeMemory {
         // nobody reads goes even earlier, unless it is the last one.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
-            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.spares(chunk)));
+            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk)));
         };
         return chunks.release(isSurplus) > 0;
     }

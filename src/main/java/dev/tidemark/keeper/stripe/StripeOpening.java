@@ -64,7 +64,7 @@ public final class StripeOpening {
     private final StripeAppender appender;
     private final Mint mint;
     /** The failure of the stripe's last keeper in this process. */
-    private final KeeperFailure before;
+    private final KeeperFailure lastFailure;
 
     private final LastAcknowledged.Stripe acknowledged;
     /** Null for a stream that was just created, which is opened without any request. */
@@ -109,7 +109,7 @@ public final class StripeOpening {
     public Losses losses = Losses.NONE;
 
     /** True if the data directory shows a loss at the end even without the stream's record. */
-    boolean isWitnessed;
+    boolean isLossVisibleWithoutRecord;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
     @Nullable
@@ -119,19 +119,22 @@ public final class StripeOpening {
     public @Nullable String sequence;
 
     private StripeOpening(
-            StripeContext context, StripeAppender appender, ArchivedState.Archived archived, KeeperFailure before) {
+            StripeContext context,
+            StripeAppender appender,
+            ArchivedState.Archived archived,
+            KeeperFailure lastFailure) {
         this.context = context;
         this.reservation = context.loop.reservation;
         this.appender = appender;
         this.archived = archived;
-        this.before = before;
+        this.lastFailure = lastFailure;
         this.acknowledged = context.acknowledged;
         this.floor = archived.watermark();
         this.floorOrdinal = archived.lastOrdinal();
         this.tail = archived.watermark();
         this.lastOrdinal = archived.lastOrdinal();
         this.mint = new Mint(context.stream.node(context.stripe.index()));
-        mint.startAfter(Position.max(archived.watermark(), before.lastId()));
+        mint.startAfter(Position.max(archived.watermark(), lastFailure.lastId()));
         mint.startAfter(acknowledged.entry());
     }
 
@@ -195,7 +198,7 @@ public final class StripeOpening {
         }
         // After a loss at the end, later entries than the stored one may have been acknowledged. So an uncertain value
         // stays uncertain until the next append.
-        acknowledged.certain(!lacksEnd || wasCertain);
+        acknowledged.setCertain(!lacksEnd || wasCertain);
     }
 
     /**
@@ -259,7 +262,7 @@ public final class StripeOpening {
             return fenceAtLoss(found.key().state(), lost);
         }
         return reservation.needsFence(context.stream.createdHere())
-                        || before.happened()
+                        || lastFailure.happened()
                         || LossRules.olderKeyNeedsFence(found)
                 ? appender.fence(context.stripe, mint.fence(reservation.startMs()))
                 : Future.succeededFuture();
@@ -276,13 +279,13 @@ public final class StripeOpening {
         Position end = Mint.isFence(lost) ? lost.previous() : lost;
         // The loss's end will do as the fence if it lies above all ids that may still arrive, from a failed keeper or
         // from the previous process. It must also lie above everything that Redis and the archive have.
-        boolean isEnough = !before.happened()
+        boolean isEnough = !lastFailure.happened()
                 && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
                 && !end.isBefore(there.lastGenerated())
                 && end.isAfter(Position.max(archived.watermark(), there.last()));
         // The other fence carries a fingerprint of the loss's end. So compute that end as LossRules will: a loss at the
         // archive's end may widen it.
-        Gap untold = archived.untold();
+        Gap untold = archived.lossAtEnd();
         Position through = untold == null ? lost : Position.max(lost, untold.to());
         return appender.fence(context.stripe, isEnough ? end : mint.fenceAfterLoss(reservation.mintFromMs(), through));
     }
@@ -340,7 +343,7 @@ public final class StripeOpening {
      * The rules that recognise a lost entry if it comes back, from the ordinals that the archive and this opening have
      * assigned.
      */
-    ReturnedEntryRules given() {
+    ReturnedEntryRules returnedRules() {
         // `found` is the newest entry that exists. The loaded one may be newer than the evidence, because an append of
         // the previous process may have arrived just before the fence.
         Position found = Position.max(
@@ -444,7 +447,7 @@ public final class StripeOpening {
      * @param loadedAll true if these are all entries of the live log
      */
     private void takeNewest(boolean loadedAll) {
-        boolean all = dropWhatTheArchiveContinues() || loadedAll;
+        boolean all = dropNonAdjoining() || loadedAll;
         last = newest.peekLast();
         Event first = newest.peekFirst();
         // Find the floor. If the whole live log was loaded and begins above the watermark, memory continues the
@@ -456,7 +459,7 @@ public final class StripeOpening {
             lastOrdinal = Math.max(lastOrdinal, event.ordinal());
             tail = Position.max(tail, event.id());
         }
-        decide(joinsArchive ? archived.openAfter() : floor);
+        decide(joinsArchive ? archived.unarchivedAfter() : floor);
     }
 
     /**
@@ -464,7 +467,7 @@ public final class StripeOpening {
      * back with less than was folded, its archived entries end before the watermark. And entries from before a loss may
      * have returned, with ordinals that the archive has for other events.
      */
-    private boolean dropWhatTheArchiveContinues() {
+    private boolean dropNonAdjoining() {
         long next = archived.lastOrdinal();
         StoredLoss loss = evidence == null ? null : evidence.recorded();
         int joined = newest.size();
@@ -508,7 +511,7 @@ public final class StripeOpening {
         // A lost event that has returned at or below the watermark can't be archived, so it still counts as missing.
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()) && !archived.accountsFor(event.ordinal()));
         // The rules need the ordinals of the folded events that were loaded. Memory doesn't, so they go afterwards.
-        decide(archived.openAfter());
+        decide(archived.unarchivedAfter());
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
     }
 
@@ -525,7 +528,7 @@ public final class StripeOpening {
             Position lastId = Position.max(mint.last(), EventId.lastBefore(reservation.mintFromMs()));
             Loaded loaded = new Loaded(newest, windowed, after, floorOrdinal, lastOrdinal, aroundRecorded, lastId);
             losses = LossRules.losses(evidence, loaded, finish != null);
-            isWitnessed = LossRules.isVisibleWithoutRecord(evidence);
+            isLossVisibleWithoutRecord = LossRules.isVisibleWithoutRecord(evidence);
         }
         if (!lacksEnd && !losses.all().isEmpty()) {
             LOG.warn("stripe {}: acknowledged events are missing: {}", context.stripe, losses.ofAcknowledged());

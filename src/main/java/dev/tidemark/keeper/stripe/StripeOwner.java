@@ -83,7 +83,7 @@ public abstract class StripeOwner {
     }
 
     /** Caches archived events that a read has fetched, if they adjoin the oldest events in memory. */
-    public abstract void remember(List<Slice> newest);
+    public abstract void cacheTail(List<Slice> newest);
 
     /**
      * Seals the acknowledged events; returns the frontier.

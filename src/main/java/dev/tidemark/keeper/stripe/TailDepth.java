@@ -52,7 +52,7 @@ final class TailDepth {
      * True if a folded chunk may be released although it is among the newest {@link #events}. So a slow stream without
      * readers keeps only its last chunk.
      */
-    boolean spares(Chunk chunk) {
+    boolean mayRelease(Chunk chunk) {
         return chunk.count() < CHUNK_EVENTS_MIN && isUnread() && forTrims() == 0;
     }
 

@@ -62,7 +62,7 @@ public final class VoidedOrdinals {
     }
 
     /** Forgets the ranges from {@code next} on, because these ordinals will be assigned again. */
-    public void givenFrom(long next) {
+    public void forgetFrom(long next) {
         unwritten.removeIf(range -> range.first() >= next);
     }
 

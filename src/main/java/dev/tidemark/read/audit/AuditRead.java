@@ -89,7 +89,7 @@ public final class AuditRead {
                 if (source.generation().isAdopted()) {
                     // Entries of an adopted key can vanish before they are read. So the remaining ordinals count as
                     // lost, and not as mismatches.
-                    tally.missed();
+                    tally.countRestAsLost();
                 }
                 return tally.result();
             }));

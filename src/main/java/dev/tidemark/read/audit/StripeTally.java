@@ -22,7 +22,7 @@ import java.util.List;
  * one is a mismatch.
  *
  * <p>Call {@link #entry} for each entry of the live log, then {@link #memory}, {@link #refused}, for an adopted stream
- * {@link #missed}, and last {@link #result}.
+ * {@link #countRestAsLost}, and last {@link #result}.
  */
 final class StripeTally {
     /** The last acknowledged ordinal when the audit began. */
@@ -86,7 +86,7 @@ final class StripeTally {
         if (event.ordinal() > appended || !event.id().isAfter(watermark)) {
             return;
         }
-        if (isArchived(event.ordinal()) || !take(event.ordinal())) {
+        if (isArchived(event.ordinal()) || !markAccounted(event.ordinal())) {
             surplus++;
         } else {
             live++;
@@ -101,7 +101,7 @@ final class StripeTally {
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
                 long ordinal = chunk.ordinal(i);
-                if (ordinal <= appended && !isArchived(ordinal) && take(ordinal)) {
+                if (ordinal <= appended && !isArchived(ordinal) && markAccounted(ordinal)) {
                     live++;
                 }
             }
@@ -114,7 +114,7 @@ final class StripeTally {
      */
     void refused(List<OrdinalRange> ranges) {
         for (OrdinalRange range : ranges) {
-            for (OrdinalRange one : take(range.first(), range.last())) {
+            for (OrdinalRange one : markAccounted(range.first(), range.last())) {
                 voided += one.count();
             }
         }
@@ -124,10 +124,10 @@ final class StripeTally {
      * Counts all remaining ordinals as lost. Use this only for adopted streams, where a missing ordinal is a Redis
      * entry that vanished unread. Call this last.
      */
-    void missed() {
-        // take() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans many
+    void countRestAsLost() {
+        // markAccounted() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans many
         // ordinals, but counts as one lost event. Its other ordinals count as void.
-        for (OrdinalRange one : take(1, appended)) {
+        for (OrdinalRange one : markAccounted(1, appended)) {
             lost += one.lostEvents();
             voided += one.count() - one.lostEvents();
         }
@@ -137,7 +137,7 @@ final class StripeTally {
      * Marks a range as accounted for, up to the last acknowledged ordinal. Returns the parts that weren't accounted for
      * before.
      */
-    private List<OrdinalRange> take(long first, long last) {
+    private List<OrdinalRange> markAccounted(long first, long last) {
         long from = windowed ? first : Math.max(first, archivedOrdinal + 1);
         long to = Math.min(last, appended);
         List<OrdinalRange> taken = from > to ? List.of() : unfolded.missing(new OrdinalRange(from, to));
@@ -154,7 +154,7 @@ final class StripeTally {
     }
 
     /** Marks one ordinal as accounted for. Returns false if it was marked before. */
-    private boolean take(long ordinal) {
+    private boolean markAccounted(long ordinal) {
         boolean isNew = unfolded.add(ordinal);
         if (isNew && ordinal > freeOrdinal) {
             afterFreeOrdinal++;
@@ -176,8 +176,8 @@ final class StripeTally {
         // With a window, lost ordinals may lie below archived ones, so they can only be counted, not named. Take the
         // larger of two counts: 1 for the free ordinal, or all unexplained ordinals that the loss may cover.
         long pending = windowed
-                ? Math.max(isPending() && rest > 0 ? 1 : 0, lostAmong(rest))
-                : isPending() ? 1 + missing(archivedOrdinal + 1, freeOrdinal - 1) : 0;
+                ? Math.max(isFreeOrdinalPending() && rest > 0 ? 1 : 0, lostAmong(rest))
+                : isFreeOrdinalPending() ? 1 + missing(archivedOrdinal + 1, freeOrdinal - 1) : 0;
         return new StreamAudit.Stripe(
                 appended,
                 archived.uncounted() + archived.events(),
@@ -211,7 +211,7 @@ final class StripeTally {
      * True if an ordinal was left free to mark a loss, and the archive hasn't recorded it yet because no later event is
      * archived.
      */
-    private boolean isPending() {
+    private boolean isFreeOrdinalPending() {
         boolean isWithin = freeOrdinal > 0 && freeOrdinal <= appended;
         // Usually the archive then ends below the free ordinal. With a window, it may have a higher ordinal already.
         // The free one then still counts as pending if all ordinals after it were found above W.

@@ -272,10 +272,10 @@ public final class StreamSubscription implements Subscription {
     private void waitAWhile() {
         waiting = true;
         waitingForLiveLog = !liveLogReachable();
-        feed.loop().schedule(limits.retryMs(), this::goOn);
+        feed.loop().schedule(limits.retryMs(), this::endRetryPause);
     }
 
-    private void goOn() {
+    private void endRetryPause() {
         waiting = false;
         run();
     }
@@ -295,7 +295,7 @@ public final class StreamSubscription implements Subscription {
             } else if (state == State.FOLLOWING && snapshot.isOpen()) {
                 follow(snapshot);
             } else if (waiting && waitingForLiveLog && liveLogReachable()) {
-                goOn();
+                endRetryPause();
             }
         });
     }
@@ -305,7 +305,7 @@ public final class StreamSubscription implements Subscription {
         if (snapshot.isOpen()) {
             follow(snapshot);
         } else {
-            goBack();
+            returnToHistory();
         }
     }
 
@@ -410,7 +410,7 @@ public final class StreamSubscription implements Subscription {
     /** Treats a subscriber that can't keep up as its request says: serves it from storage, skips ahead, or closes. */
     private void fallBehind(StreamSnapshot snapshot, boolean writable) {
         switch (request.slow()) {
-            case ARCHIVE -> goBack();
+            case ARCHIVE -> returnToHistory();
             case SKIP -> {
                 // Skip only when the connection can take the gap. Until then the tail moves on, and one gap covers it
                 // all.
@@ -434,7 +434,7 @@ public final class StreamSubscription implements Subscription {
     }
 
     /** Returns from following the tail to reading history, at the subscriber's position. */
-    private void goBack() {
+    private void returnToHistory() {
         Cursor cursor = cursor();
         ReaderPosition from = arrivals.now;
         arrivals.now = null;
@@ -481,7 +481,7 @@ public final class StreamSubscription implements Subscription {
                     && !source.snapshot().covers(merge.cursor())) {
                 // The next event has left memory during the pause. The subscriber asked for the pause, so it doesn't
                 // count as slow: read the history instead of skipping or closing.
-                goBack();
+                returnToHistory();
             } else {
                 run();
             }

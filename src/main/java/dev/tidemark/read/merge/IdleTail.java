@@ -28,12 +28,12 @@ public final class IdleTail {
         }
         // Read at least one event even if n is 0, to verify that the newest event exists.
         ReverseRead read = new ReverseRead(source, last.next(), Position.ZERO, /* toEarliest= */ true);
-        return TailRead.further(source, read, List.of(), Math.max(1, n), bytesMax, true)
+        return TailRead.readOlder(source, read, List.of(), Math.max(1, n), bytesMax, true)
                 .map(deep -> {
                     List<Slice> events = deep.events();
                     // All events are erased, so an empty tail is right.
                     if (last.equals(source.horizon()) && deep.complete()) {
-                        return Optional.of(TailRead.fitted(source, events, true, source.cursor(last), bytesMax));
+                        return Optional.of(TailRead.toAnswer(source, events, true, source.cursor(last), bytesMax));
                     }
                     // The archive didn't return the event at its own watermark, so it lacks something.
                     if (!endsAt(events, last)) {
@@ -41,7 +41,7 @@ public final class IdleTail {
                     }
                     if (deep.complete() && isEnough(source, events, n)) {
                         // Cache the events for the next reader.
-                        source.keep(events);
+                        source.cacheTail(events);
                         return toTail(source, events, n, /* complete= */ true, bytesMax);
                     }
                     // Too few events are expected only if the limit of bytes has cut the read.
@@ -58,7 +58,7 @@ public final class IdleTail {
     /** True if {@code events} has at least {@code n} events, or all that retention has left. */
     private static boolean isEnough(StreamSource source, List<Slice> events, int n) {
         return Slice.count(events) >= n
-                || (events.get(0).first().equals(source.earliestArchived()) && !source.mayLackSome());
+                || (events.get(0).first().equals(source.earliestArchived()) && !source.archiveHasLosses());
     }
 
     private static Optional<TailAnswer> toTail(
@@ -66,6 +66,6 @@ public final class IdleTail {
         int surplus = Slice.count(events) - n;
         List<Slice> newest = surplus > 0 ? Slice.after(events, ReverseRead.nth(events, surplus)) : events;
         Cursor cursor = source.cursor(events.get(events.size() - 1).last());
-        return Optional.of(TailRead.fitted(source, newest, complete, cursor, bytesMax));
+        return Optional.of(TailRead.toAnswer(source, newest, complete, cursor, bytesMax));
     }
 }

@@ -48,7 +48,7 @@ final class LiveLogRead {
      * exactly at {@code at}, the reader lacks the three events 11 to 13. Otherwise some of these may have been below
      * {@code at}, outside the reader's range. The gap is then reported without a count.
      */
-    private boolean[] endsThere = {};
+    private boolean[] isOrdinalExact = {};
 
     /** The position at which the last page ended. */
     private Position at = Position.ZERO;
@@ -108,7 +108,7 @@ final class LiveLogRead {
         if (ordinals.length == 0 || !at.equals(after)) {
             ordinals = new long[snapshot.stripes().size()];
             Arrays.fill(ordinals, UNKNOWN);
-            endsThere = new boolean[ordinals.length];
+            isOrdinalExact = new boolean[ordinals.length];
             at = after;
         }
         long fitting = Math.max(1, page.bytesRoom() / eventBytes);
@@ -137,14 +137,14 @@ final class LiveLogRead {
         }
         if (after.equals(watermark)) {
             ordinals[stripe] = source.archive().lastOrdinal(stripe);
-            endsThere[stripe] = true;
+            isOrdinalExact[stripe] = true;
             return Future.succeededFuture();
         }
         return source.liveReverse(stripe, after.next(), watermark.next(), 1).map(page -> {
             ordinals[stripe] = page.events().isEmpty()
                     ? source.archive().lastOrdinal(stripe)
                     : page.events().get(0).ordinal();
-            endsThere[stripe] =
+            isOrdinalExact[stripe] =
                     !page.events().isEmpty() && page.events().get(0).id().equals(after);
             return null;
         });
@@ -179,7 +179,7 @@ final class LiveLogRead {
             }
             ordinals[i] = part.ordinalAt(through, ordinals[i]);
             List<Slice> given = Slice.through(part.events, through);
-            endsThere[i] =
+            isOrdinalExact[i] =
                     !given.isEmpty() && given.get(given.size() - 1).last().equals(through);
         }
         at = through;
@@ -269,8 +269,8 @@ final class LiveLogRead {
                 for (OrdinalRange lost : refused.missing(new OrdinalRange(last + 1, next - 1))) {
                     if (to.isAfter(below)) {
                         // Name the ordinals only if all of them lie in the reader's range. Before the first event of a
-                        // page, that is certain only with endsThere.
-                        boolean whole = i > 0 || endsThere[stripe];
+                        // page, that is certain only with isOrdinalExact.
+                        boolean whole = i > 0 || isOrdinalExact[stripe];
                         gaps.add(whole ? Gap.lost(below, to, lost) : new Gap(below, to, Gap.Reason.LOST));
                     }
                 }

@@ -54,7 +54,7 @@ public final class LiveTail {
                 || !stream.isYoung()
                 || !stream.liveLogReachable()
                 || !source.gaps(Position.ZERO, Position.MAX).isEmpty()
-                || source.mayLackSome()) {
+                || source.archiveHasLosses()) {
             return Future.succeededFuture(List.of());
         }
         source.reserve(source.memory().eventsBytes(count, TailRead.PAGE_BYTES));

@@ -31,14 +31,14 @@ public final class ReverseRead implements PagedRead {
 
     /**
      * The lowest event that was returned; at first the upper bound. {@link #before} jumps to the range's start when the
-     * archive has nothing more, while this position stays. So {@link #bottom} looks for removed events below it.
+     * archive has nothing more, while this position stays. So {@link #finish} looks for removed events below it.
      */
     private Position lowestReturned = Position.MAX;
 
     private boolean started;
     private boolean complete = true;
 
-    /** True once {@link #bottom} has reported the removed events. */
+    /** True once {@link #finish} has reported the removed events. */
     private boolean bottomDone;
     /**
      * Average size of the last events from the live log. It turns a limit of bytes into a count, which is all that
@@ -93,7 +93,7 @@ public final class ReverseRead implements PagedRead {
             lowestReturned = before;
         }
         if (before.previous().compareTo(after) <= 0) {
-            return bottom(page);
+            return finish(page);
         }
         if (page.isFull()) {
             return Future.succeededFuture(page.falling(MergePage.End.MORE, complete));
@@ -239,10 +239,10 @@ public final class ReverseRead implements PagedRead {
 
     private Future<MergePage> takeArchive(PageBuilder page) {
         if (!before.previous().isAfter(source.horizon())) {
-            // All events from here down are erased. Skip them; bottom() reports them as a gap.
+            // All events from here down are erased. Skip them; finish() reports them as a gap.
             lowestReturned = before;
             before = after.next();
-            return bottom(page);
+            return finish(page);
         }
         Position from = Position.max(after, source.removedThrough());
         long skippedBefore = source.skippedBytes();
@@ -270,7 +270,7 @@ public final class ReverseRead implements PagedRead {
     }
 
     /** Ends the read, and reports the older events of the range that were removed with whole files. */
-    private Future<MergePage> bottom(PageBuilder page) {
+    private Future<MergePage> finish(PageBuilder page) {
         if (!bottomDone) {
             // A read to the earliest event expects nothing that retention has pruned, so that part is no gap.
             Position expected = toEarliest ? Position.max(after, source.prunedThrough()) : after;

@@ -118,7 +118,7 @@ public class StreamSource {
     }
 
     /** Offers events from storage to the keeper's memory, so that the next read finds them there. */
-    void keep(List<Slice> events) {
+    void cacheTail(List<Slice> events) {
         if (keepers != null) {
             keepers.cacheTail(stream, events);
         }
@@ -158,7 +158,7 @@ public class StreamSource {
             // The page adjoins memory if it begins at or below memory's floor, and reaches at least up to that floor.
             if (!page.get(0).first().isAfter(held.floor())
                     && last.chunk().ordinal(last.to() - 1) >= held.floorOrdinal()) {
-                keep(page);
+                cacheTail(page);
             }
         }
     }
@@ -253,7 +253,7 @@ public class StreamSource {
     }
 
     /** True if the archive may lack acknowledged events. */
-    boolean mayLackSome() {
+    boolean archiveHasLosses() {
         return archive.count().missing() > 0 || archive.count().lost() > 0;
     }
 

@@ -52,14 +52,14 @@ public final class TailRead {
     /** Reads the newest events of the archive, as a fallback while the live log is unreachable. */
     private static Future<TailAnswer> archived(StreamSource source, int n, long bytesMax) {
         Cursor cursor = source.cursor(source.watermark());
-        return further(
+        return readOlder(
                         source,
                         new ReverseRead(source, Position.MAX, Position.ZERO, true),
                         List.of(),
                         n,
                         bytesMax,
                         false)
-                .map(deep -> fitted(source, deep.events(), false, cursor, bytesMax));
+                .map(deep -> toAnswer(source, deep.events(), false, cursor, bytesMax));
     }
 
     private static InMemory inMemory(StreamSource source, StreamSnapshot snapshot, int n, View view) {
@@ -103,11 +103,11 @@ public final class TailRead {
         boolean whole = complete && joins;
         if (missing == 0 || holdsAll(source, inMemory)) {
             return Future.succeededFuture(
-                    fitted(source, events, whole && hasNoGap(source, snapshot, events, n), cursor, bytesMax));
+                    toAnswer(source, events, whole && hasNoGap(source, snapshot, events, n), cursor, bytesMax));
         }
         Position before = Position.min(inMemory.floor, inMemory.end.through()).next();
         return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
-                .map(deep -> fitted(
+                .map(deep -> toAnswer(
                         source,
                         deep.events,
                         deep.complete && hasNoGap(source, snapshot, deep.events, n),
@@ -120,7 +120,7 @@ public final class TailRead {
             StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         return source.liveTail(before.previous(), wanted).compose(older -> {
             if (older.isEmpty()) {
-                return further(
+                return readOlder(
                         source,
                         new ReverseRead(source, before, Position.ZERO, true),
                         newer,
@@ -141,7 +141,7 @@ public final class TailRead {
         return !inMemory.floor.isAfter(source.horizon())
                 || (!inMemory.settled.isEmpty()
                         && inMemory.settled.get(0).first().equals(source.earliestArchived())
-                        && !source.mayLackSome());
+                        && !source.archiveHasLosses());
     }
 
     /** True if no known loss lies among the newest {@code n} events, or before them if there are fewer. */
@@ -159,7 +159,7 @@ public final class TailRead {
     record WithOlder(List<Slice> events, boolean complete) {}
 
     /** Puts up to {@code wanted} older events from a falling read before the {@code newer} ones. */
-    static Future<WithOlder> further(
+    static Future<WithOlder> readOlder(
             StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {
             return Future.succeededFuture(new WithOlder(newer, false));
@@ -184,7 +184,7 @@ public final class TailRead {
                     if (missing == 0 || page.end() != MergePage.End.MORE || expired.isAfter(Position.ZERO)) {
                         return Future.succeededFuture(new WithOlder(events, whole));
                     }
-                    return further(source, read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
+                    return readOlder(source, read, events, missing, bytesRoom - Slice.jsonBytes(page.events()), whole);
                 })
                 .recover(failure -> newer.isEmpty() || !isOfStorage(failure)
                         ? Future.failedFuture(failure)
@@ -202,7 +202,7 @@ public final class TailRead {
     }
 
     /** Builds the result: applies erasures, and drops the oldest events if they exceed {@code bytesMax}. */
-    static TailAnswer fitted(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
+    static TailAnswer toAnswer(StreamSource source, List<Slice> found, boolean complete, Cursor cursor, long bytesMax) {
         // A tail begins after the events that have expired, and so needs no gap for them.
         List<Slice> events = VisibleEvents.of(source, found, List.of(), false).events();
         List<Slice> fitting = fitting(events, bytesMax);

@@ -132,8 +132,8 @@ public final class EndTable implements YoungStreams {
         StreamEnd end = found.end();
         Position last = end.count().watermark();
         // The stream has lost events, or its archive once reached further than it does now.
-        boolean isDoubted =
-                end.count().lost() > 0 || end.stripes().get(0).archived().once().isAfter(last);
+        boolean isDoubted = end.count().lost() > 0
+                || end.stripes().get(0).archived().newestEver().isAfter(last);
         // The first event and the two times for retention are left out, because an interim owner removes nothing.
         return new Young(
                 found.record(),

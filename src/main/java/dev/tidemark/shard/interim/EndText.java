@@ -79,10 +79,10 @@ public record EndText(StreamRecord record, boolean isIdle, Position copied, Stre
                 .number(count.voided());
         Archived archived = stripe.archived();
         to.number(archived.lastOrdinal()).number(archived.endOrdinal());
-        each(to, archived.open(), open -> to.number(open.first()).number(open.last()));
-        to.position(archived.openAfter());
-        maybe(to, archived.untold(), gap -> write(to, gap));
-        to.position(archived.once());
+        each(to, archived.unarchivedOrdinals(), open -> to.number(open.first()).number(open.last()));
+        to.position(archived.unarchivedAfter());
+        maybe(to, archived.lossAtEnd(), gap -> write(to, gap));
+        to.position(archived.newestEver());
         List<StoredRequest> requests = stripe.requests();
         byte[] encoded = requests == null ? null : ProducerCheckpoint.encode(requests);
         // The requests are left out if they exceed this stripe's share of the limit. An interim owner then refuses

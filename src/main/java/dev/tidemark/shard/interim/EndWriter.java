@@ -68,7 +68,7 @@ public final class EndWriter {
         void noted(KeeperStream stream);
 
         /** Writes the creations, changes and deletions again that Redis has lost. */
-        Future<Void> retell();
+        Future<Void> resyncRecords();
 
         Future<?> pause(long ms);
     }
@@ -257,7 +257,7 @@ public final class EndWriter {
         // The second argument checks Redis, and the third writes all ends. Young streams are written first, and then
         // the awake ones that are left. In this order no stream is missed: one that becomes direct is awake before it
         // stops being young, and one that becomes idle meanwhile writes its own end.
-        return voucher.renew(note, () -> shard.retell().compose(reported -> checkRegistry()), () -> {
+        return voucher.renew(note, () -> shard.resyncRecords().compose(reported -> checkRegistry()), () -> {
             Set<KeeperStream> written = ConcurrentHashMap.newKeySet();
             return writeAll(shard.youngNames(), stream -> stream.isIdle() || written.add(stream))
                     .compose(young -> writeAll(

@@ -102,7 +102,7 @@ public final class Interim implements ArchivedState, RecordStore {
         return Future.all(hidesLoss, range)
                 .map(both -> range.result())
                 .compose(above -> hidesLoss.result()
-                                || archived.once().isAfter(archived.watermark())
+                                || archived.newestEver().isAfter(archived.watermark())
                                 || (!above.events().isEmpty()
                                         && !InterimLimits.follows(
                                                 archived.lastOrdinal(),

@@ -47,8 +47,8 @@ public record AcknowledgedEntries(AcknowledgedFile file, boolean isExact, Suppli
         }
 
         @Override
-        public void certain(boolean is) {
-            slot.certain(is);
+        public void setCertain(boolean is) {
+            slot.setCertain(is);
         }
 
         @Override

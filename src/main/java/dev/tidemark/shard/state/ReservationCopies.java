@@ -251,7 +251,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** True if the shard has left the run that the owner uses. */
     synchronized boolean isRefusedBy(ReservationCopy newest) {
-        return !isRedisCluster && newest.hasLeft(run);
+        return !isRedisCluster && newest.hasMovedFrom(run);
     }
 
     private synchronized void noteMove() {
@@ -408,7 +408,7 @@ final class ReservationCopies implements Replicas.Witness {
             ours.store(
                     store.call(),
                     newest -> {
-                        if (newest.hasLeft(present) && !isAnyRunFit) {
+                        if (newest.hasMovedFrom(present) && !isAnyRunFit) {
                             throw leftRun();
                         }
                         // An announcement repeats an old reservation. It must not lower the limit that the tier has.

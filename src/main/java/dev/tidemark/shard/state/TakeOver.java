@@ -143,7 +143,7 @@ public final class TakeOver {
         followsInterim = ofInterim;
         return TierStart.onWorker(vertx, () -> {
                     TierOwner owner = owner(data);
-                    if (owner.newest().isEmpty()) {
+                    if (owner.listNewestClaim().isEmpty()) {
                         throw noTier();
                     }
                     copy(data, owner, UnaryOperator.identity());
@@ -546,7 +546,7 @@ public final class TakeOver {
         public Future<Long> seeTierOwner() {
             owner = vertx.executeBlocking(() -> owner(data));
             return owner.compose(ours -> TierStart.onWorker(vertx, () -> {
-                seen = ours.newest();
+                seen = ours.listNewestClaim();
                 // On a retry, the newest claim may be this owner's own: it may be stored although its request failed.
                 // Its epoch would look like that of an owner that Redis has forgotten. So keep the epoch from the first
                 // listing.

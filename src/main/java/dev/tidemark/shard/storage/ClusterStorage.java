@@ -76,7 +76,7 @@ public final class ClusterStorage extends TieredStorage {
 
     @Override
     Future<Void> keepFolded(LiveStream stream, Position through) {
-        return tier.keep(stream, through)
+        return tier.awaitUpload(stream, through)
                 .compose(kept -> ends.catchUp((KeeperStream) stream).otherwiseEmpty());
     }
 
@@ -92,7 +92,7 @@ public final class ClusterStorage extends TieredStorage {
     }
 
     @Override
-    Future<Void> beforeRest(KeeperStream stream) {
+    Future<Void> beforeIdle(KeeperStream stream) {
         return ends.writeBeforeIdle(stream);
     }
 
@@ -176,7 +176,7 @@ public final class ClusterStorage extends TieredStorage {
     }
 
     @Override
-    public boolean hasUrgent() {
+    public boolean hasEventsOnlyHere() {
         return tier.hasUrgent();
     }
 
@@ -255,7 +255,7 @@ public final class ClusterStorage extends TieredStorage {
         }
 
         @Override
-        public Future<Void> retell() {
+        public Future<Void> resyncRecords() {
             return registryResync.run();
         }
 

@@ -170,7 +170,7 @@ public class DiskStorage implements Storage {
     }
 
     /** Called before an idle stream leaves the registry. */
-    Future<Void> beforeRest(KeeperStream stream) {
+    Future<Void> beforeIdle(KeeperStream stream) {
         return Future.succeededFuture();
     }
 
@@ -201,7 +201,7 @@ public class DiskStorage implements Storage {
     }
 
     @Override
-    public AdoptedKeyState.Store keyNotes() {
+    public AdoptedKeyState.Store keyStates() {
         return store;
     }
 
@@ -245,7 +245,7 @@ public class DiskStorage implements Storage {
                     streams.found(entry);
                 });
         young.addTo(
-                streams, new StreamKeys(dependencies.liveLog(), this::beforeRest, this::leftInRedis), new ForQueue());
+                streams, new StreamKeys(dependencies.liveLog(), this::beforeIdle, this::leftInRedis), new ForQueue());
     }
 
     @Override
@@ -255,7 +255,7 @@ public class DiskStorage implements Storage {
 
     @Override
     public Runnable startIdling(LifetimeRound lives, EventLoop loop) {
-        return young.beginRest(streams(), new ForIdling(), lives, loop);
+        return young.startIdling(streams(), new ForIdling(), lives, loop);
     }
 
     @Override
@@ -362,7 +362,7 @@ public class DiskStorage implements Storage {
             KeeperStream stream = young.idle().beginMove(id);
             return () -> {
                 folders.found(stream.entry);
-                stream.changes.stored();
+                stream.changes.storageChanged();
             };
         }
 
@@ -448,7 +448,7 @@ public class DiskStorage implements Storage {
 
         @Override
         public boolean isDurable(LiveStream stream) {
-            return young.hasForGood(stream.id(), copied());
+            return young.isDurable(stream.id(), copied());
         }
 
         @Override

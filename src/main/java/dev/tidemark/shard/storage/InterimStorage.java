@@ -81,7 +81,7 @@ public final class InterimStorage implements Storage {
     }
 
     @Override
-    public AdoptedKeyState.Store keyNotes() {
+    public AdoptedKeyState.Store keyStates() {
         return new NoDisk();
     }
 

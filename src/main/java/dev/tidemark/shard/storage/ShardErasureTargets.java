@@ -68,7 +68,7 @@ final class ShardErasureTargets implements ErasureTargets {
     public Future<?> store(LiveStream stream) {
         // Fold, and upload even if the tier isn't required. The second fold trims what the upload has released.
         return storage.awaitAllDurable(stream)
-                .compose(folded -> inTier(tier -> tier.keep(stream, folded)))
+                .compose(folded -> inTier(tier -> tier.awaitUpload(stream, folded)))
                 .compose(kept -> storage.folds().foldAll(stream));
     }
 
@@ -181,7 +181,7 @@ final class ShardErasureTargets implements ErasureTargets {
     private Future<Void> rewriteFiles(StreamId stream, Erasure erasure) {
         FolderSweep sweep = ((StreamArchive) store.folder(stream)).sweep(erasure);
         Promise<Void> done = Promise.promise();
-        goOn(stream, sweep, FolderSweep.Next.STEP, done);
+        runSteps(stream, sweep, FolderSweep.Next.STEP, done);
         return done.future()
                 .eventually(() -> onWorker(() -> {
                     sweep.close();
@@ -195,14 +195,14 @@ final class ShardErasureTargets implements ErasureTargets {
      * Runs the sweep's steps until it is done; each step returns the next. A STEP does a bounded part of the work on a
      * worker, while folds continue. A SWAP puts a rewritten file in place, and so runs between folds.
      */
-    private void goOn(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
+    private void runSteps(StreamId stream, FolderSweep sweep, FolderSweep.Next next, Promise<Void> done) {
         if (next == FolderSweep.Next.CLOSE) {
             done.complete();
         } else if (dependencies.work().isStopping()) {
             done.fail("the server is stopping");
         } else {
             (next == FolderSweep.Next.SWAP ? store.betweenFolds(stream, sweep::swap) : onWorker(sweep::step))
-                    .onComplete(then -> goOn(stream, sweep, then, done), done::fail);
+                    .onComplete(then -> runSteps(stream, sweep, then, done), done::fail);
         }
     }
 

@@ -90,7 +90,7 @@ public interface Storage extends FinalStop {
     RecordStore records();
 
     /** Stores the state of adopted streams' keys. */
-    AdoptedKeyState.Store keyNotes();
+    AdoptedKeyState.Store keyStates();
 
     Folds folds();
 
@@ -204,7 +204,7 @@ public interface Storage extends FinalStop {
     }
 
     /** True if Redis has lost events that the tier lacks, so that only this disk may have them. */
-    default boolean hasUrgent() {
+    default boolean hasEventsOnlyHere() {
         return false;
     }
 

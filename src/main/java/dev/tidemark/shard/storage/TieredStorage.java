@@ -79,7 +79,7 @@ public class TieredStorage extends DiskStorage {
         dependencies.opened().young().own().stream()
                 .findFirst()
                 .ifPresent(queue ->
-                        young.queue().inTier().copiedTo(new UploadedQueue(store, queue.id(), dependencies.clock())));
+                        young.queue().inTier().setCopy(new UploadedQueue(store, queue.id(), dependencies.clock())));
         rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.removableLocally(), options.localMaxAgeMs());
     }
 

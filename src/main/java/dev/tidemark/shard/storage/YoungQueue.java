@@ -163,7 +163,7 @@ final class YoungQueue {
     }
 
     /** Starts the job that lets streams become idle. Running the result stops it. */
-    Runnable beginRest(StreamDirectory streams, IdleRound.Archives archives, LifetimeRound lives, EventLoop loop) {
+    Runnable startIdling(StreamDirectory streams, IdleRound.Archives archives, LifetimeRound lives, EventLoop loop) {
         if (!isPossible()) {
             return () -> {};
         }
@@ -189,7 +189,7 @@ final class YoungQueue {
      * True if Redis needn't keep a young stream's archived events: the queue's index has its newest entry, nothing is
      * left to do for it, and the tier has that entry if trims wait for the tier.
      */
-    boolean hasForGood(StreamId id, SafeMark copied) {
+    boolean isDurable(StreamId id, SafeMark copied) {
         return queue.catalog().isSettled(id) && isCopied(id, copied);
     }
 

@@ -137,7 +137,7 @@ public final class Backup {
      *
      * @throws IOException if the server has none of the backup's streams: then this is the backup of another server
      */
-    public void streams(Set<StreamId> there) throws IOException {
+    public void markMissingAsDeleted(Set<StreamId> there) throws IOException {
         Set<String> gone = new HashSet<>(streams.keySet());
         there.forEach(stream -> gone.remove(StreamObjects.of(stream).folder()));
         List<StreamRecord> records = new ArrayList<>();

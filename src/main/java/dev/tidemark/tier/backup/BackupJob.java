@@ -75,7 +75,7 @@ public final class BackupJob {
                 new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
         Backup backup = Backup.open(store, listener::note);
         try {
-            backup.streams(lacking);
+            backup.markMissingAsDeleted(lacking);
             backUp(streams, lacking, backup);
         } finally {
             // Warn even after a failure, because no later run would find these warnings again.
@@ -86,7 +86,7 @@ public final class BackupJob {
 
     private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
         // List all streams as incomplete first, so that even a killed run leaves a warning for a restore.
-        UnfinishedRunFile.lacks(store, lacking);
+        UnfinishedRunFile.write(store, lacking);
         try {
             for (Listed stream : streams) {
                 int failedBefore = failures;
@@ -96,7 +96,7 @@ public final class BackupJob {
                 }
             }
         } finally {
-            UnfinishedRunFile.lacks(store, lacking);
+            UnfinishedRunFile.write(store, lacking);
         }
     }
 

@@ -26,7 +26,7 @@ public final class UnfinishedRunFile {
     private UnfinishedRunFile() {}
 
     /** Replaces the list of incomplete streams; an empty list removes the file. */
-    public static void lacks(ObjectStore backup, Collection<StreamId> streams) throws IOException {
+    public static void write(ObjectStore backup, Collection<StreamId> streams) throws IOException {
         if (streams.isEmpty()) {
             backup.delete(FILE);
             return;

@@ -55,7 +55,7 @@ final class DueUploads {
     }
 
     /** Updates a stream's entry after a change of {@link StreamUpload#behindSinceNs}. */
-    void note(StreamUpload stream) {
+    void update(StreamUpload stream) {
         Waiting before = stream.waiting;
         if (before != null && before.sinceNs != stream.behindSinceNs) {
             lagging.remove(before);

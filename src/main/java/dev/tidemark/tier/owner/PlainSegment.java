@@ -41,7 +41,7 @@ final class PlainSegment implements Supplier<byte[]> {
             length += piece.length;
             return piece;
         } catch (IOException e) {
-            throw SegmentBlocks.away(e);
+            throw SegmentBlocks.unreachable(e);
         }
     }
 

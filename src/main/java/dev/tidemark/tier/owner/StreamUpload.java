@@ -36,14 +36,14 @@ final class StreamUpload {
 
     Source source;
     /** True if the local archive was opened, so that its watermark is known. */
-    boolean known;
+    boolean isOpened;
     /** Monotonic time since when the tier lacks events of the stream; 0 if it has them all. */
     long behindSinceNs;
 
     /** The stream's entry among the {@link DueUploads}; null if it has none. */
     DueUploads.@Nullable Waiting waiting;
     /** True if the last turn ended before everything was copied. */
-    boolean goesOn;
+    boolean hasMoreInTurn;
     /** Number of consecutive steps that have failed. Failing streams are uploaded last. */
     int failed;
     /** True if the stored record may be older than the settings, because an earlier server had no time to store it. */
@@ -93,7 +93,7 @@ final class StreamUpload {
     /** True if {@link #settle} has nothing to do. */
     boolean isSettled() {
         try {
-            return known
+            return isOpened
                     && isRecorded()
                     && objects.expired(source, retention) == 0
                     && !objects.lacksStart(id(), archive(), filesLeave || filesExpire());
@@ -104,7 +104,7 @@ final class StreamUpload {
     }
 
     /** Records whether the copy lags, and updates the safe mark. True if the safe mark has moved. */
-    boolean compare(long nowNs) {
+    boolean updateLag(long nowNs) {
         try {
             ArchiveReader archive = archive();
             if (!archive.readableThrough().isAfter(objects.through(id()))) {
@@ -132,17 +132,17 @@ final class StreamUpload {
 
     /** True if the next segment must not wait for its age. */
     boolean isUrgent() {
-        return goesOn || newBytes() >= BYTES_DUE || source.awaited().isAfter(objects.through(id()));
+        return hasMoreInTurn || newBytes() >= BYTES_DUE || source.awaited().isAfter(objects.through(id()));
     }
 
     /** Records that the segment of {@link #storeSegment}, which began at {@code beganNs}, is confirmed. */
     void confirmed(long beganNs) {
         // A turn has a fixed goal, turnEnd. It goes on if it has made progress and hasn't reached that yet.
-        goesOn = stored != null && turnEnd.isAfter(objects.through(id()));
+        hasMoreInTurn = stored != null && turnEnd.isAfter(objects.through(id()));
         stored = null;
-        if (!goesOn) {
+        if (!hasMoreInTurn) {
             // Any events that the tier still lacks were archived during this turn, so their wait counts from here. If
-            // there are none, the next compare() resets this to 0. The lowest bit keeps the time from being 0.
+            // there are none, the next updateLag() resets this to 0. The lowest bit keeps the time from being 0.
             behindSinceNs = beganNs | 1;
         }
     }
@@ -153,10 +153,10 @@ final class StreamUpload {
     void settle() throws IOException {
         ArchiveReader archive = archive();
         // These steps run once, when this server first meets the stream.
-        if (!known) {
+        if (!isOpened) {
             archive.open();
             objects.forgetDamagedEnd(id(), archive);
-            known = true;
+            isOpened = true;
             if (id().name().isShared()) {
                 objects.reportOtherQueues(id());
             }

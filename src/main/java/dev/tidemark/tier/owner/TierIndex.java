@@ -58,7 +58,7 @@ final class TierIndex {
     }
 
     /** Sets a stream's safe mark; true if it has moved. */
-    boolean safe(StreamId stream, Position through) {
+    boolean setSafeMark(StreamId stream, Position through) {
         return !through.equals(safe.put(stream, through));
     }
 

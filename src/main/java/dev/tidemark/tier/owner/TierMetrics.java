@@ -76,13 +76,13 @@ public final class TierMetrics {
     }
 
     /** @param uploadBytes size of an upload that begins; negative when it has ended */
-    void sends(long uploadBytes) {
-        asks(true);
+    void addSendingBytes(long uploadBytes) {
+        setRequestPending(true);
         sending.addAndGet(uploadBytes);
     }
 
     /** Restarts the time in which the tier must respond, or ends it if no request is pending. */
-    void asks(boolean something) {
+    void setRequestPending(boolean something) {
         // The lowest bit keeps the time from being 0.
         askedNs = something ? clock.monotonicNs() | 1 : 0;
     }

@@ -150,7 +150,7 @@ class TierObjects {
         if (index.isLoaded()) {
             return;
         }
-        String newest = owner.newest();
+        String newest = owner.listNewestClaim();
         if (newest.isEmpty() && Files.exists(needed)) {
             throw new IOException(
                     "the tier is empty, but older events of this server are only there. Perhaps its disk isn't"
@@ -240,7 +240,7 @@ class TierObjects {
             index.put(objects, new Copied(unbroken, unbroken.isEmpty() ? null : copied.start()));
         }
         // Events that have left the disk can't be uploaded any more, so the safe mark doesn't wait for them.
-        return index.safe(stream, Position.max(begin, unbroken.through()));
+        return index.setSafeMark(stream, Position.max(begin, unbroken.through()));
     }
 
     /**
@@ -328,7 +328,7 @@ class TierObjects {
                         // ends the segment between them.
                         || archive.fileBounds().allowsLongFiles()
                         || expireTogether(segments.through(), archive.readableThrough(), settings))
-                && isWrittenAgain(objects, segments.last(), archive, awaited)) {
+                && shouldRewrite(objects, segments.last(), archive, awaited)) {
             Unconfirmed longer = storeFrom(
                     objects,
                     settings,
@@ -387,7 +387,7 @@ class TierObjects {
      * all its events. If files were lost since, the segment must stay as it is. Any other new loss prevents the rewrite
      * too, which only costs an object.
      */
-    private boolean isWrittenAgain(StreamObjects objects, Part newest, ArchiveReader archive, boolean awaited)
+    private boolean shouldRewrite(StreamObjects objects, Part newest, ArchiveReader archive, boolean awaited)
             throws IOException {
         if (newest.range().after().isBefore(localBegin(archive))) {
             return false;
@@ -438,7 +438,7 @@ class TierObjects {
         try {
             ArchiveCopy copy = archive.copy(after);
             // Make the copy watch for the last event that the tier has, for hasAllOfEarlier() below.
-            copy.follow(segments.through());
+            copy.setEarlierEnd(segments.through());
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             // Erased events are uploaded as blanks.
             copy.blank(erasure);
@@ -474,11 +474,11 @@ class TierObjects {
             boolean isQueue = StreamObjects.isOfQueue(objects.folder());
             int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
             writer.admit(Math.max(Math.max(packer.format(), ofRecord), isQueue ? youngFormat.getAsInt() : 1));
-            metrics.sends(stored.bytes());
+            metrics.addSendingBytes(stored.bytes());
             try {
                 writer.put(stored.name(), file);
             } finally {
-                metrics.sends(-stored.bytes());
+                metrics.addSendingBytes(-stored.bytes());
             }
             long lost = ArchiveCopy.lost(copy.end());
             return new Unconfirmed(

@@ -269,7 +269,7 @@ public final class TierUpload {
             }
             throwIfAnyFailed();
         } finally {
-            metrics.asks(false);
+            metrics.setRequestPending(false);
         }
     }
 
@@ -351,7 +351,7 @@ public final class TierUpload {
             return;
         }
         // Start the timer after which a silent tier counts as unreachable. The finally block stops it.
-        metrics.asks(true);
+        metrics.setRequestPending(true);
         try {
             failures.clear();
             // The visit comes first, so that the changes don't pile up while the tier can't be listed.
@@ -401,7 +401,7 @@ public final class TierUpload {
             retryNs = Math.min(RETRY_NS_MAX, 2 * retryNs);
         } finally {
             due.reportLag();
-            metrics.asks(false);
+            metrics.setRequestPending(false);
         }
     }
 
@@ -421,7 +421,7 @@ public final class TierUpload {
             step.run(stream);
             stream.failed = 0;
             // The tier has responded, so restart the timer after which it counts as unreachable.
-            metrics.asks(true);
+            metrics.setRequestPending(true);
             return Optional.of(stream);
         } catch (IOException e) {
             stream.failed++;
@@ -430,7 +430,7 @@ public final class TierUpload {
             // The stream was just deleted, or its files can't be read, which the fold reports. Warn only if an opened
             // archive has events waiting. A Problem means that the stream is gone.
             Level level =
-                    stream.known && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
+                    stream.isOpened && stream.behindSinceNs != 0 && !(e instanceof Problem) ? Level.WARN : Level.DEBUG;
             LOG.atLevel(level).log("{} can't be copied to the tier now: {}", stream.id(), e.getMessage());
         }
         return Optional.empty();
@@ -474,7 +474,7 @@ public final class TierUpload {
         }
         // Check the ownership before anything is written. That is skipped if all these streams are only being met for
         // the first time, and the tier has their records, as after a start.
-        if (unsettled.stream().anyMatch(stream -> stream.known || !objects.records.has(stream.id()))) {
+        if (unsettled.stream().anyMatch(stream -> stream.isOpened || !objects.records.has(stream.id()))) {
             objects.check.now();
         }
         unsettled.sort(Comparator.comparingInt(stream -> stream.failed));
@@ -485,15 +485,15 @@ public final class TierUpload {
             int count = done.incrementAndGet();
             progress.moved(() -> count + " of " + unsettled.size() + " streams are compared with the tier");
         });
-        unsettled.stream().filter(stream -> stream.known).forEach(this::compare);
+        unsettled.stream().filter(stream -> stream.isOpened).forEach(this::compare);
         unsettled.stream().filter(stream -> stream.uncompared).forEach(uncompared::add);
         return all;
     }
 
     /** Updates how far a stream's copy reaches, for readers and trims. */
     private void compare(StreamUpload stream) {
-        boolean hasMoved = stream.compare(clock.monotonicNs());
-        due.note(stream);
+        boolean hasMoved = stream.updateLag(clock.monotonicNs());
+        due.update(stream);
         if (hasMoved) {
             moved.accept(stream.id());
         }
@@ -549,7 +549,7 @@ public final class TierUpload {
             stream.confirmed(beganNs);
             compare(stream);
         }
-        return good.stream().filter(stream -> stream.goesOn).toList();
+        return good.stream().filter(stream -> stream.hasMoreInTurn).toList();
     }
 
     // ---- deleted streams
@@ -566,7 +566,7 @@ public final class TierUpload {
         for (StreamId id : deleted) {
             StreamUpload stream = streams.get(id);
             forget(id);
-            if (stream != null && stream.known) {
+            if (stream != null && stream.isOpened) {
                 gone.add(id);
             }
         }
@@ -588,7 +588,7 @@ public final class TierUpload {
         StreamUpload stream = streams.remove(id);
         if (stream != null) {
             stream.behindSinceNs = 0;
-            due.note(stream);
+            due.update(stream);
             toRecheck.remove(stream);
             uncompared.remove(stream);
         }

@@ -424,7 +424,7 @@ final class TieredArchive implements ArchiveReader {
             try {
                 return blanked.next();
             } catch (IOException e) {
-                throw SegmentBlocks.away(e);
+                throw SegmentBlocks.unreachable(e);
             }
         };
     }

@@ -117,11 +117,11 @@ public final class Segment {
 
     /** The excerpts of one block. */
     public byte[] block(int block) throws IOException {
-        return own(SegmentCodec.readBlock(packed(block, block + 1)));
+        return requireOwnStream(SegmentCodec.readBlock(packed(block, block + 1)));
     }
 
     /** Returns excerpts unchanged, but refuses those of another stream than the one in this segment's name. */
-    byte[] own(byte[] excerpts) throws SegmentCodec.Damaged {
+    byte[] requireOwnStream(byte[] excerpts) throws SegmentCodec.Damaged {
         StreamObjects stream = StreamObjects.owning(name);
         Generation generation = stream == null ? null : stream.generation();
         if (generation != null && CopiedPages.isForeign(excerpts, generation)) {
@@ -202,7 +202,7 @@ public final class Segment {
                 taker.damaged(e);
             }
             if (excerpts != null) {
-                taker.take(own(excerpts));
+                taker.take(requireOwnStream(excerpts));
             }
             at = end;
         }

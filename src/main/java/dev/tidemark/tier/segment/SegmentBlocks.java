@@ -31,12 +31,12 @@ public final class SegmentBlocks implements CopiedBlocks {
         } catch (SegmentCodec.Damaged e) {
             return null;
         } catch (IOException e) {
-            throw away(e);
+            throw unreachable(e);
         }
     }
 
     /** The error for a read that fails because the tier is unreachable. */
-    public static ArchiveException away(IOException e) {
+    public static ArchiveException unreachable(IOException e) {
         return new ArchiveException(
                 ArchiveException.Kind.IO, "older events are in the tier, which can't be read: " + e.getMessage(), e);
     }
@@ -96,7 +96,7 @@ public final class SegmentBlocks implements CopiedBlocks {
         } catch (SegmentCodec.Damaged e) {
             return null;
         } catch (IOException e) {
-            throw away(e);
+            throw unreachable(e);
         }
     }
 }

@@ -67,7 +67,7 @@ public final class SegmentCache {
             try {
                 return length == 0 ? new byte[0] : store.get(object.name(), at.getAndAdd(length), length);
             } catch (IOException e) {
-                throw SegmentBlocks.away(e);
+                throw SegmentBlocks.unreachable(e);
             }
         };
     }
@@ -91,7 +91,7 @@ public final class SegmentCache {
         }
         int from = (int) (segment.at(block) - segment.at(first));
         int to = (int) (segment.at(block + 1) - segment.at(first));
-        return segment.own(SegmentCodec.readBlock(Arrays.copyOfRange(packed, from, to)));
+        return segment.requireOwnStream(SegmentCodec.readBlock(Arrays.copyOfRange(packed, from, to)));
     }
 
     private synchronized byte @Nullable [] packed(Group group) {

@@ -151,7 +151,7 @@ public final class TierStart {
         TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
         try {
             // Lists the claims, which whyOutdated() needs.
-            var unused = owner.newest();
+            var unused = owner.listNewestClaim();
             String why = owner.whyOutdated();
             if (!why.isEmpty()) {
                 throw new IllegalStateException("tier.url: " + why);
@@ -176,8 +176,8 @@ public final class TierStart {
             // The first sign of an older copy: the tier's shared queue has entries that this directory never had.
             boolean isOlder = !queue.inTier().continuesCopy();
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
-            var unused = owner.newest();
-            // newest() has listed the claims, from which the marker is read.
+            var unused = owner.listNewestClaim();
+            // listNewestClaim() has listed the claims, from which the marker is read.
             StopMark mark = owner.newestMark(any -> true);
             // The second sign: this directory's id has uploaded an event that it lacks now, and whose id is at or above
             // its reservation's limit. This copy of the directory can't have assigned such an id.

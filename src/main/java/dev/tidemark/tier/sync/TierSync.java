@@ -648,11 +648,11 @@ public final class TierSync {
     /**
      * Uploads folded events for a waiting client. Fails with a {@link Problem} if the tier doesn't accept them in time.
      */
-    public Future<Void> keep(LiveStream stream, Position through) {
-        return keep(stream, through, clock.monotonicNs());
+    public Future<Void> awaitUpload(LiveStream stream, Position through) {
+        return awaitUpload(stream, through, clock.monotonicNs());
     }
 
-    private Future<Void> keep(LiveStream stream, Position through, long sinceNs) {
+    private Future<Void> awaitUpload(LiveStream stream, Position through, long sinceNs) {
         // "awaited": the client still waits. "kept": the tier has what the client waits for.
         BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
         // The new head of a spread stream has no event yet, but its record must be in the tier before any other member.
@@ -671,7 +671,7 @@ public final class TierSync {
                         return Future.succeededFuture();
                     }
                     if (awaited.getAsBoolean() && stream.isOurs()) {
-                        return vertx.timer(AWAITED_RETRY_MS).compose(passed -> keep(stream, through, sinceNs));
+                        return vertx.timer(AWAITED_RETRY_MS).compose(passed -> awaitUpload(stream, through, sinceNs));
                     }
                     return Future.failedFuture(new Problem(
                             Problem.Kind.UNAVAILABLE,

@@ -78,7 +78,7 @@ class RemovalLockIT {
         ArchiveException refused = assertThrows(
                 ArchiveException.class,
                 () -> archive.read(() -> Found.NOTHING, lease -> {
-                    archive.delete();
+                    archive.closeForGood();
                     return lease.reader().read(middle, 0);
                 }));
         assertEquals(ArchiveException.Kind.CLOSED, refused.kind());

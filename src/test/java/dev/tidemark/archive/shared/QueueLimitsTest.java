@@ -177,7 +177,7 @@ class QueueLimitsTest {
         begin(SharedLog.PAGE_ENTRIES + SharedLog.COMPARED_ENTRIES, MIB, 64 * MIB)
                 .get(1)
                 .fold(5);
-        scene.queue.inTier().copiedTo(other);
+        scene.queue.inTier().setCopy(other);
         assertFalse(scene.queue.inTier().continuesCopy());
     }
 
@@ -248,7 +248,7 @@ class QueueLimitsTest {
         begin(10, MIB, MIB);
         long fileEnd =
                 files.entries().sliceEnd(files.entries().readableThrough()).ms();
-        scene.queue.log().take((int) (fileEnd - scene.queue.log().end() - 9));
+        scene.queue.log().assignNumbers((int) (fileEnd - scene.queue.log().end() - 9));
         scene.foldAll(5);
         assertEquals(fileEnd + 10, scene.queue.log().end());
         scene.queue.upkeep().completeIndex();

@@ -285,7 +285,7 @@ class QueueRacesTest {
             IntStream.range(0, rows.size()).parallel().forEach(i -> {
                 queue.writer().inNextRound(folds.get(i));
                 queue.catalog().dueAt(rows.get(i).id().name(), i);
-                queue.moves().folded(rows.get(i), large);
+                queue.moves().queueIfDue(rows.get(i), large);
             });
             scene.await(CompletableFuture.completedFuture(null));
             assertTrue(folds.stream().allMatch(fold -> fold.done().isDone()));

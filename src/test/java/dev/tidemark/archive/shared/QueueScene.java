@@ -70,7 +70,7 @@ final class QueueScene implements QueueHost {
                 tasks::add,
                 () -> nowMs);
         if (copy != null) {
-            queue.inTier().copiedTo(copy);
+            queue.inTier().setCopy(copy);
         }
         queue.load(0);
         queue.admit(true);

@@ -35,7 +35,7 @@ class StripeTallyTest {
         // 2 were missed, then 3 are void, then nobody knows how many were missed.
         List.of(BLOCK + 8, BLOCK + 11, BLOCK + 15, 3 * BLOCK + 20).forEach(ordinal -> tally.entry(event(ordinal)));
         tally.refused(List.of(new OrdinalRange(BLOCK + 12, BLOCK + 14)));
-        tally.missed();
+        tally.countRestAsLost();
         StreamAudit.Stripe sum = tally.result();
         assertEquals(15, sum.archived() + sum.live());
         assertEquals(1 + 2 + 1, sum.lost());

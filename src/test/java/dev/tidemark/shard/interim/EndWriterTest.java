@@ -87,7 +87,7 @@ class EndWriterTest {
         public void noted(KeeperStream of) {}
 
         @Override
-        public Future<Void> retell() {
+        public Future<Void> resyncRecords() {
             return Future.succeededFuture();
         }
 

@@ -292,8 +292,8 @@ class RestoreIT {
         }
 
         Backup backup = Backup.open(store());
-        assertThrows(IOException.class, () -> backup.streams(Set.of()));
-        backup.streams(Set.of(archive.id()));
+        assertThrows(IOException.class, () -> backup.markMissingAsDeleted(Set.of()));
+        backup.markMissingAsDeleted(Set.of(archive.id()));
     }
 
     @Test
