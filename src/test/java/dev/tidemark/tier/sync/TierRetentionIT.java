@@ -177,7 +177,9 @@ class TierRetentionIT {
         assertEquals(1, refused.exit(), refused::text);
         BRANCHED.forEach(stream -> assertTrue(
                 refused.err().contains(stream + " isn't complete: the server's history differs"), refused::err));
-        assertFalse(refused.err().contains("large"), refused::err);
+        assertFalse(refused.err().contains("large isn't complete"), refused::err);
+        // The start from the tier follows a kill, so each stream may lack its newest events.
+        assertTrue(refused.err().contains("for which the backup has a gap: large, "), refused::err);
         assertEquals(before, files("backup", ".*(longer|shorter).*"));
         Command.run(List.of("verify", "--backup", dir.resolve("backup").toString()))
                 .succeeded();
