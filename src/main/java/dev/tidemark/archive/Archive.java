@@ -330,7 +330,7 @@ public final class Archive implements AutoCloseable {
                     return stream;
                 }
                 stream.close();
-                // delete() removes no files. It only makes this object refuse further use.
+                // closeForGood() removes no files. It only makes this object refuse further use.
                 stream.closeForGood();
                 return null;
             });

@@ -90,7 +90,7 @@ public interface ArchiveReader {
      * Reads the oldest events with {@code after < id <= through}.
      *
      * @param through capped at the watermark
-     * @param eventsMax most events in the page
+     * @param eventsMax the maximum number of events in the page
      * @param bytesMax the page ends with the event that reaches this size, so it has at least one event if there is one
      * @throws ArchiveException if the archive can't be read; a damaged part is a gap in the page, not an error
      */

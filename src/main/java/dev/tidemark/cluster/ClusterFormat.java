@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 public final class ClusterFormat implements FormatGate {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFormat.class);
     /**
-     * Most checks while waiting until all shards are served. The wait may be long, because shards move one by one after
-     * a node has joined.
+     * Maximum number of checks while waiting until all shards are served. The wait may be long, because shards move one
+     * by one after a node has joined.
      */
     private static final int CHECKS_MAX = 100;
 

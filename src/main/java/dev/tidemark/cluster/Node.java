@@ -48,7 +48,7 @@ public final class Node implements ShardMap {
      * heartbeat, which would delay the shard that has just moved.
      */
     private static final long BEAT_MS_NEWS = 100;
-    /** Least number of heartbeats within {@code cluster.dead_after}. */
+    /** Minimum number of heartbeats within {@code cluster.dead_after}. */
     private static final int BEATS_MIN = 5;
 
     /** Time for which a leaving node waits for others to prepare its shards. After that, it hands them over anyway. */

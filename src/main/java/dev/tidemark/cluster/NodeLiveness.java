@@ -24,7 +24,7 @@ final class NodeLiveness {
     private static final long PROBE_AFTER_MS = 300;
     /** Silence after which a node is dead if its port refuses connections. */
     private static final long REFUSING_MS = 500;
-    /** Least time between two refused connections for them to count as two. */
+    /** Minimum time between two refused connections for them to count as two. */
     private static final long APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;

@@ -12,6 +12,9 @@ import java.util.TreeMap;
  * together with Redis leaves no trace of them. But the other nodes see the heartbeats in the table go back, so the next
  * owner can report a gap. Each node lists the shards that it suspects in its {@link NodeLine}, for nodes that have
  * started since. Owned by the node's event loop.
+ *
+ * <p>Redis has <i>forgotten</i> an owner if it has gone back to a state from before that owner's start, and so lacks
+ * all of its events.
  */
 final class SuspectedLosses {
     /** Time that a living owner needs to reconnect to an older Redis, and to record its losses there. */

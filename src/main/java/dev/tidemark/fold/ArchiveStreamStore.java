@@ -278,7 +278,8 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
 
     private Future<Void> removeNow(StreamId stream, int stripes) {
         removing.add(stream);
-        // quiet() waits until the fold has nothing under way for the stream. Then the keys go, and then the files.
+        // awaitNoWork() waits until the fold has nothing under way for the stream. Then the keys go, and then the
+        // files.
         return fold.of(stream)
                 .awaitNoWork(stream)
                 .compose(quiet -> liveLog.delete(stream, stripes))

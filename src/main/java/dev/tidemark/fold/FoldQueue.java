@@ -41,7 +41,7 @@ final class FoldQueue {
         }
     }
 
-    /** @param runningMax most streams that have their turn at the same time */
+    /** @param runningMax the maximum number of streams that have their turn at the same time */
     FoldQueue(Clock clock, int runningMax) {
         this.clock = clock;
         this.runningMax = runningMax;

@@ -36,7 +36,7 @@ public final class FoldWorkers implements Folds, ArchivedState {
 
     /**
      * @param count number of workers, at least 1
-     * @param trimsMax most trims that one worker waits for while it folds other streams
+     * @param trimsMax the maximum number of trims that one worker waits for while it folds other streams
      */
     public static FoldWorkers over(FoldPorts ports, CallerContext callers, int count, int trimsMax) {
         FoldMetrics metrics = new FoldMetrics();

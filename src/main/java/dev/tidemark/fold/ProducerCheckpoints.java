@@ -21,9 +21,12 @@ import org.jspecify.annotations.Nullable;
  * on the stream's lane.
  */
 final class ProducerCheckpoints {
-    /** Fewest events between two checkpoints. */
+    /** Minimum number of events between two checkpoints. */
     static final int EVENTS_MIN = 10_000;
-    /** Fewest events between two checkpoints for each request in them. So checkpoints cost little compared with events. */
+    /**
+     * Minimum number of events between two checkpoints for each request in them. So checkpoints cost little compared
+     * with events.
+     */
     static final int EVENTS_PER_REQUEST = 8;
 
     /** The value of {@link #events} if the last checkpoint's position is unknown: large, but safe to add to. */

@@ -24,9 +24,12 @@ import org.jspecify.annotations.Nullable;
  * <p>A <i>cycle</i> is one run of {@link FoldCycle}. A <i>turn</i> is the few slices that the stream may fold before
  * the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has the event, or a record that the
  * ordinal is void or lost. A <i>span</i> is a run of folded events in the {@link TrimIndex}.
+ *
+ * <p>If the archive's newest files are lost, W stays, but the readable part ends below it. The fold then searches
+ * memory and Redis for the events in between, and archives them again.
  */
 final class StreamFold {
-    /** Most events in a new span of the {@link TrimIndex}. */
+    /** Maximum number of events in a new span of the {@link TrimIndex}. */
     private static final int SPAN_EVENTS = 64;
 
     /** The states of a cycle, in their order. A cycle may end in any of the last three. */

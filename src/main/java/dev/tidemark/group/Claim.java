@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ids for {@link Kind#LISTED} and {@link Kind#FORCED}
  * @param from for the other kinds: the first id to check
- * @param max for the other kinds: most events
+ * @param max for the other kinds: the maximum number of events
  * @param bytesMax the response ends with the event that reaches this many bytes of JSON; later ones aren't claimed
  * @param idleMsMin leaves out events that were delivered more recently
  * @param counts true if the claim counts as a delivery

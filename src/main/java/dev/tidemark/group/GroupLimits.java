@@ -9,17 +9,17 @@ public final class GroupLimits {
     public static final int GROUPS_MAX = 1_000;
 
     /**
-     * Most consumers of a group. Above this number, the group forgets the longest-idle consumer that has no pending
-     * events.
+     * Maximum number of consumers of a group. Above this number, the group forgets the longest-idle consumer that has
+     * no pending events.
      */
     public static final int CONSUMERS_MAX = 10_000;
 
-    /** Most pending and dead events of a group. */
+    /** Maximum number of pending and dead events of a group. */
     public static final int TRACKED_MAX = 100_000;
 
     /**
-     * Most pending and dead events of all groups of a process. Each takes about 250 bytes, and together they may take
-     * an eighth of the heap.
+     * Maximum number of pending and dead events of all groups of a process. Each takes about 250 bytes, and together
+     * they may take an eighth of the heap.
      */
     public static final long PROCESS_TRACKED_MAX =
             Math.min(1_000_000, Runtime.getRuntime().maxMemory() / 2_000);
@@ -32,7 +32,7 @@ public final class GroupLimits {
     public static final long PROCESS_TRACKED_RESERVE = PROCESS_TRACKED_MAX / 16;
 
     public static final int TRACKED_IN_RESERVE = 100;
-    /** Most events or ids of one call. */
+    /** Maximum number of events or ids of one call. */
     public static final int EVENTS_MAX = 10_000;
 
     public static final long WAIT_MS_MAX = 30_000;
@@ -43,7 +43,7 @@ public final class GroupLimits {
     /** Longest {@code delay} of a group or a postponement. */
     public static final long GROUP_DELAY_MS_MAX = 366 * 86_400_000L;
 
-    /** Most bytes of UTF-8 in the name of a group or consumer, and in the reason of a rejection. */
+    /** Maximum number of bytes of UTF-8 in the name of a group or consumer, and in the reason of a rejection. */
     public static final int NAME_BYTES_MAX = 200;
 
     private GroupLimits() {}

@@ -6,7 +6,8 @@ import java.util.List;
 /**
  * A consumer's request for events.
  *
- * @param max most events. With 0, nothing is taken, and the response comes once there is something to take
+ * @param max the maximum number of events. With 0, nothing is taken, and the response comes once there is something to
+ *     take
  * @param bytesMax the response ends with the event that reaches this many bytes of JSON
  * @param waitMs longest wait for the first event; 0 to respond as soon as the stream's end is known
  * @param ack events to acknowledge first

@@ -39,13 +39,13 @@ public final class IdReservation {
      */
     private static final long STEP_MS = 50;
     /**
-     * Most time by which an id is ahead of a correct clock. This bounds the ids of lost events if the limit is lost
+     * Maximum time by which an id is ahead of a correct clock. This bounds the ids of lost events if the limit is lost
      * too.
      */
     public static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
     /**
-     * Most time by which the limit is ahead of a correct clock, except after a large burst. Smaller jumps of the clock
-     * are followed at once.
+     * Maximum time by which the limit is ahead of a correct clock, except after a large burst. Smaller jumps of the
+     * clock are followed at once.
      */
     private static final long AHEAD_MS_MAX = 15_000;
 

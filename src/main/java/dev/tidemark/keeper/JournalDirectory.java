@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds, creates and deletes the journals of a shard. A journal is a hidden stream that holds the state of one stream's
- * groups. A collection's checkpoints lie in a second kind of journal. Any thread; futures complete on the caller's
- * context.
+ * groups. A collection's checkpoints lie in a second kind of journal. A journal's <i>owner</i> is the stream that it
+ * belongs to. A <i>stray</i> is a journal whose owner is gone. Any thread; futures complete on the caller's context.
  */
 public record JournalDirectory(StreamDirectory streams) {
     private static final Logger LOG = LoggerFactory.getLogger(JournalDirectory.class);
@@ -32,7 +32,10 @@ public record JournalDirectory(StreamDirectory streams) {
         return owners(List.of(""), "", Integer.MAX_VALUE);
     }
 
-    /** The first {@code limit} names after {@code after} of streams that have a journal, and one of the prefixes. */
+    /**
+     * Lists the streams that have a journal and whose names begin with one of the prefixes. Returns up to {@code limit}
+     * names in sorted order, beginning after the name {@code after}.
+     */
     public List<StreamName> owners(List<String> prefixes, String after, int limit) {
         List<StreamName> found = new ArrayList<>();
         for (String prefix : StreamList.widest(prefixes)) {
@@ -43,8 +46,9 @@ public record JournalDirectory(StreamDirectory streams) {
             Predicate<@Nullable String> isWanted = name -> name != null && name.startsWith(wanted);
             Predicate<String> isNew = name -> !name.equals(StreamName.journalPrefix(after));
             IdleStreams idle = streams.idle;
-            // Read the young journals first: a journal that becomes direct meanwhile is awake before it stops being
-            // young.
+            // Two lists have journals: that of the young ones, which may be idle, and that of the awake ones. A journal
+            // that gets its own folder enters the second list before it leaves the first. So reading the lists in this
+            // order misses none.
             Set<String> names = new TreeSet<>();
             if (idle != null) {
                 idle.journalsFrom(from)
@@ -85,7 +89,10 @@ public record JournalDirectory(StreamDirectory streams) {
         });
     }
 
-    /** Writes to the stream record of a journal that its events may use a stored format from now on. */
+    /**
+     * Notes in a journal's stream record that its events may use the given version of the stored format from now on. A
+     * server that doesn't know that version can then refuse the data instead of misreading it.
+     */
     public Future<Void> mark(KeeperStream journal, int format) {
         return journal.entry.record().storedFormat() >= format
                 ? Future.succeededFuture()
@@ -116,8 +123,8 @@ public record JournalDirectory(StreamDirectory streams) {
     }
 
     /**
-     * Deletes the journals that a kill or a failure has left without their streams. Costs nothing after its first
-     * success.
+     * Deletes the journals that a kill or a failure has left without their streams. Does nothing unless
+     * {@code mayHaveStrayJournals} is set, which it is after a start and after a failed deletion.
      *
      * @param mayReturn true for a stream whose record can't be read. Its journal stays, because the record may be
      *     repaired

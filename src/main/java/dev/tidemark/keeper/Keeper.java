@@ -46,7 +46,7 @@ public final class Keeper {
     /** Checks the stripes' keys in rotation for changes by other programs. */
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
     /**
-     * Least pause between two checks for unused stripes, per stripe. So the checks take a small part of the loop's
+     * Minimum pause between two checks for unused stripes, per stripe. So the checks take a small part of the loop's
      * time, even with very many stripes.
      */
     private static final long RETIRE_LOOK_NS = 100_000;

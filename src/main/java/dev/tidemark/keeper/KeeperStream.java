@@ -67,7 +67,7 @@ public final class KeeperStream implements LiveStream {
         /** True if the stream was used since the keeper last checked. */
         public volatile boolean isUsed;
 
-        /** The most events that a read has asked for since the keeper last checked. */
+        /** The largest number of events that a read has asked for since the keeper last checked. */
         public volatile int readDepth;
 
         /** The start and size of the live log, as the opening has found them; null if they aren't known. */
@@ -302,7 +302,10 @@ public final class KeeperStream implements LiveStream {
         return allStripes(stripe -> stripe.snapshot.isOpen()) ? Future.succeededFuture() : opener.apply(this);
     }
 
-    /** True if an open stripe has lost its connection, and hasn't been fenced since. */
+    /**
+     * True if an open stripe has lost its connection, and hasn't been fenced since. Until that step of the reconnect,
+     * the outcome of its last appends is unknown, and so is any loss in Redis.
+     */
     public boolean isCutOff() {
         return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot.isOpen());
     }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class Lifetimes {
 
     /**
-     * Most time by which an import sets the record's time of the last write ahead of the clock. So not every request
-     * writes the record.
+     * An import stores the time of the last write up to this far ahead of the clock. The following requests then
+     * needn't write the stream's record again.
      */
     private static final long IMPORT_LEAD_MS = 60_000;
 
@@ -48,8 +48,8 @@ public final class Lifetimes {
     private static final long RENEWAL_MS = 1_000;
 
     /**
-     * Most time by which a read sets the record's time of the last read ahead of the clock. So few reads write the
-     * record.
+     * A read stores the time of the last read up to this far ahead of the clock. The following reads then needn't write
+     * the stream's record again.
      */
     private static final long READ_LEAD_MS = 3_600_000;
 

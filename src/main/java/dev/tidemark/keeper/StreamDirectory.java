@@ -117,8 +117,8 @@ public final class StreamDirectory implements Streams {
      *     archived
      * @param sources the Redis servers that streams can be adopted from
      * @param autoCreate true if an append to an unknown stream creates the stream
-     * @param streamsMax most streams that may exist; those found at the start stay in any case
-     * @param streamsPerMinute most streams that may be created in a minute
+     * @param streamsMax the maximum number of streams that may exist; those found at the start stay in any case
+     * @param streamsPerMinute the maximum number of streams that may be created in a minute
      */
     public StreamDirectory(
             Catalog catalog,

@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
  *
  * <p>A loss between two events is safe, because the missing ordinals show it. A loss at the stream's end has no later
  * event, and the archive records a gap only with the next event. Until then, the evidence is the stream's record, and a
- * special fence in Redis. So a stop, a hand-over or becoming idle must first ask here. Other packages ask through
- * {@link LiveStream}.
+ * special fence in Redis: the last id of the stripe's key is set to one that looks like an entry that is gone. So a
+ * stop, a hand-over or becoming idle must first ask here. Other packages ask through {@link LiveStream}.
  */
 public final class StreamLosses {
     private final KeeperStream stream;

@@ -21,7 +21,7 @@ public final class StreamVisits {
 
     /**
      * @param all a live view, whose iterators tolerate concurrent changes
-     * @param unchangedMax most unchanged streams that a round visits
+     * @param unchangedMax the maximum number of unchanged streams that a round visits
      */
     public StreamVisits(Collection<KeeperStream> all, int unchangedMax) {
         this.all = all;

@@ -23,7 +23,7 @@ public final class ConnectionScheduler {
      * subscription.
      */
     private static final long LAPSE_MS = 1_000;
-    /** Most subscriptions that are served before the event loop can do other work. */
+    /** Maximum number of subscriptions that are served before the event loop can do other work. */
     private static final int ROUND_MAX = 256;
 
     private final BooleanSupplier isWritable;

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * @param hasRoomToFollow false while further subscriptions would crowd appends out of the links between nodes
  */
 public record ManyStreamPorts(Names names, long idleMs, BooleanSupplier hasRoomToFollow) {
-    /** Most streams in one page of tails, and most subscriptions on one connection. */
+    /** Maximum number of streams in one page of tails, and of subscriptions on one connection. */
     public static final int STREAMS_MAX = 1_000;
 
     private static final int COUNTED_AT_ONCE = 2_000;

@@ -7,8 +7,8 @@ package dev.tidemark.read;
  * @param pageBytes bytes of JSON of such a page
  * @param batchEvents events that a follower gets at once
  * @param batchBytes bytes of JSON that a follower gets at once
- * @param lagEventsMax most events that may wait for a follower whose connection is full; with more, the follower counts
- *     as slow
+ * @param lagEventsMax the maximum number of events that may wait for a follower whose connection is full; with more,
+ *     the follower counts as slow
  * @param fanOutPerTurn followers that are served before the event loop can do other work
  * @param retryMs pause before a subscription retries a read that failed, or whose source was unreachable
  */

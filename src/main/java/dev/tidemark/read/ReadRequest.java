@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param before cursor or event id as sent, exclusive; null for the tail
  * @param fromMs first event time wanted, Unix milliseconds; null for no bound
  * @param toMs first event time not wanted; null for no bound
- * @param limit most events wanted; {@link Long#MAX_VALUE} for no limit
+ * @param limit the maximum number of events wanted; {@link Long#MAX_VALUE} for no limit
  * @param descending true for newest first
  * @param view says if provisional events are included
  * @param continueOnGap true to continue at the earliest event if earlier ones were removed, instead of failing with

@@ -18,8 +18,8 @@ public interface Reads {
      * Reads the newest {@code n} events.
      *
      * @param n 0 to 10,000
-     * @param bytesMax most bytes of JSON; if there are more, the result has the newest events that fit, and is marked
-     *     incomplete
+     * @param bytesMax the maximum number of bytes of JSON; if there are more, the result has the newest events that
+     *     fit, and is marked incomplete
      */
     Future<TailAnswer> tail(StreamName name, int n, View view, long bytesMax);
 
@@ -129,7 +129,7 @@ public interface Reads {
         /**
          * Reads the next page. Don't call this before the last call has completed, nor after a page with {@code end}.
          *
-         * @param eventsMax most events of the page
+         * @param eventsMax the maximum number of events of the page
          * @param bytesMax the page ends with the event that reaches this many bytes of JSON
          */
         Future<ReadPage> next(int eventsMax, long bytesMax);

@@ -9,7 +9,7 @@ import java.util.List;
  * are final now. Each instance belongs to one subscription.
  */
 public final class SealedNotices {
-    /** Least distance between the frontiers of two notices, as long as some delivered events stay provisional. */
+    /** Minimum distance between the frontiers of two notices, as long as some delivered events stay provisional. */
     private static final long STEP_MS = 250;
 
     /** The highest event that was provisional when it was delivered. */

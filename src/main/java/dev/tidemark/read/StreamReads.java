@@ -55,8 +55,8 @@ public final class StreamReads implements Reads, Audits.Port {
     private static final int CATCH_UP_POLLS = 100;
 
     /**
-     * Most pages of entries that an audit counts in a stripe. The first limit is for a client's request, the second for
-     * background audits.
+     * Maximum number of pages of entries that an audit counts in a stripe. The first limit is for a client's request,
+     * the second for background audits.
      */
     private static final int AUDIT_PAGES_ASKED = 4_000;
 

@@ -6,7 +6,9 @@ import io.vertx.core.Future;
  * The order of the steps by which a cluster's shard passes its streams to the next owner. A new step needs a method in
  * {@link Ports}, a call here, and an implementation in {@link Shard}. Runs on the shard's context.
  *
- * <p>An owner's <i>claim</i> is here its hold on the shard's key prefix in Redis, which a failover can lose.
+ * <p>An owner's <i>claim</i> is here its hold on the shard's key prefix in Redis, which a failover can lose. A
+ * <i>fence</i> raises the last id of a stripe's Redis key without adding an entry, so that Redis refuses late appends.
+ * After a loss, the form of that id also shows that events are missing.
  */
 public final class HandOver {
     static final long QUIET_LOOK_MS = 10;

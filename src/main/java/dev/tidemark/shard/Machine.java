@@ -39,12 +39,12 @@ public interface Machine {
 
     int cores();
 
-    /** Most unchanged streams that a round of a periodic job visits. */
+    /** Maximum number of unchanged streams that a round of a periodic job visits. */
     int visitsMax();
 
     /**
-     * Most streams with uncopied events that a collection remembers by name. Further ones are found by a walk over the
-     * streams.
+     * Maximum number of streams with uncopied events that a collection remembers by name. Further ones are found by a
+     * walk over the streams.
      */
     default int waitingSourcesMax() {
         return (int) Math.min(100_000, heapBytes() >> 14);

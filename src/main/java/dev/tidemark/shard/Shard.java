@@ -87,8 +87,14 @@ import java.util.stream.Stream;
  * several. The constructor builds each part from the earlier ones, and {@link #start} starts them. Each step registers
  * in {@link StartSteps} how it is undone, and the shard stops by undoing the steps.
  *
- * <p>Servers, nodes and the simulation all start this class. They differ in the {@link Machine}, and in the {@link
- * ShardState}, which chooses the {@link Storage}.
+ * <p>Servers, nodes and the simulation all start this class. They differ in the {@link Machine}, and in the
+ * {@link ShardState}, which chooses the {@link Storage}.
+ *
+ * <p>Three terms of a cluster recur here. An <i>interim owner</i> serves a shard from Redis alone, while the archives
+ * are fetched from the tier. An owner's <i>claim</i> names it as the only writer, in Redis and in the tier; an owner
+ * that has lost either is <i>fenced</i>, and must stop. A <i>stripe's fence</i> is something else: after a broken
+ * connection, the keeper raises the last id of the stripe's Redis key, so that Redis refuses late appends. If Redis has
+ * lost events, the form of that id shows the loss to the next owner.
  */
 public final class Shard {
     /** The interfaces through which the nodes of a cluster call a shard; see {@link #serve}. */
@@ -101,7 +107,10 @@ public final class Shard {
     private final ShardOptions options;
     private final OpenedState opened;
     private final StartSteps steps;
+
+    /** Recovers and stores the id reservation, which is {@code ids.ids}. */
     private final ShardIds ids;
+
     private final RemovalLog removals;
     private final LiveLog liveLog;
 
@@ -109,9 +118,15 @@ public final class Shard {
     private final KeeperGroup keepers;
     private final MemoryPressure pressure;
     private final DiskWatch disk;
+
+    /** Runs periodic jobs. The text in each call of {@code every} is the message for the log if that job fails. */
     private final BackgroundWork work;
+
     private final Storage storage;
-    /** True if Redis may have lost events, and nothing in Redis would show that to the next owner. */
+    /**
+     * True if the preparation of a hand-over has failed. Redis may then have lost events without any sign of that for
+     * the next owner. So the hand-over records no clean stop, and the next owner starts as after a kill.
+     */
     private volatile boolean mayHideLoss;
 
     private final AdoptedSources sources;
@@ -183,6 +198,8 @@ public final class Shard {
                 machine, options, opened, state.formats(), ids, keepers, managed, pressure, disk, work, removals));
         sources = new AdoptedSources(
                 vertx, options.adoption(), clock, stream -> archive(stream.id()).count());
+        // lossMark() identifies the newest suspected loss of events. New streams store that number, to show that they
+        // were created after the loss, and need no gap for it.
         catalog = new Catalog(
                 storage.records(),
                 state.formats(),
@@ -218,7 +235,9 @@ public final class Shard {
                 options.foldMaxLagMs(),
                 machine.visitsMax());
         storage.attach(catalog, streams, retention);
-        // own() isn't empty if the shard has a shared queue, or may get one.
+        // young().own() lists the records of the shared queue itself, which is stored like two hidden streams. The list
+        // is empty unless the shard has such a queue, or may get one. With a queue, the heap limits the number of
+        // streams, and all shards of the process share that limit.
         if (!opened.young().own().isEmpty()) {
             Runnable leave = streams.shareHeap(memory);
             steps.undoBy(() -> {
@@ -243,6 +262,8 @@ public final class Shard {
                 new VertxLoops(vertx),
                 clock);
         sweeper = new Sweeper(erasing);
+        // If an event of a collection is erased, its payload can no longer show which source event it copied. proofOf
+        // extracts that source's cursor, so that the erasure's record keeps it.
         recorder = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
         ageEraser = new AgeEraser(erasing, recorder, removals);
         lives = new LifetimeRound(
@@ -281,8 +302,10 @@ public final class Shard {
         }
         return vertx.executeBlocking(() -> storage.archive(stream.id()).oldestLongFile(), false)
                 .map(file -> {
-                    // Find out which of the file's events are overdue. The file's unerased part begins at its first
-                    // day, or after the erased history if that is later.
+                    // A long file holds several days. If archive_max_age was set after the file was written, its first
+                    // days may be too old while its last ones aren't. LateLimit computes up to where events are
+                    // overdue, and when more will be. The file's unerased part begins at its first day, or after the
+                    // erased history if that is later.
                     LateLimit late = file == null
                             ? LateLimit.NONE
                             : LateLimit.of(
@@ -328,8 +351,8 @@ public final class Shard {
         // owner() maps a journal's name to its stream, so a change of either one reaches the stream's groups.
         streams.watch(stream -> all.changed(stream.name().owner()));
         if (!opened.young().own().isEmpty()) {
-            // Groups may keep a summary of an idle stream without loading it. That summary is dropped once the stream
-            // or its journal wakes.
+            // The shard has a shared queue, or may get one, so streams can become idle. Groups may keep a summary of an
+            // idle stream without loading it. That summary is dropped once the stream or its journal wakes.
             streams.watchStorage(stream -> {
                 if (!stream.isIdle()) {
                     all.unloaded.remove(stream.name().owner());
@@ -393,8 +416,11 @@ public final class Shard {
      * has left in Redis.
      */
     public void beginWork() {
+        // The text in each call of every() is the message for the log if the job fails.
         work.every(BackgroundWork.OFTEN_MS, "the time of retention can't be noted", () -> {
             ids.retentionClock.tick();
+            // Store now and then that the shard still runs. The next start compares that time with its clock, to notice
+            // a long pause or a wrong clock before retention removes events.
             ids.noteRun();
             removals.tick();
             return Future.succeededFuture();
@@ -463,8 +489,9 @@ public final class Shard {
     }
 
     /**
-     * Prepares an orderly hand-over; see {@link Storage#beforeHandOver}. Also waits until all stripes have reconnected,
-     * because only their fences show the next owner that Redis lost data.
+     * Prepares an orderly hand-over; see {@link Storage#beforeHandOver}. Also waits until all stripes have reconnected.
+     * A stripe whose connection broke doesn't know yet if Redis has lost events. Its reconnect finds that out, and
+     * leaves the evidence for the next owner in its fence.
      */
     public Future<Void> beforeHandOver() {
         return Future.join(storage.beforeHandOver(), resumed(HandOver.CONFIRM_MS))
@@ -498,14 +525,21 @@ public final class Shard {
     }
 
     /**
-     * True if this is an interim owner, and Redis has gone back to a state from before its start. Such an owner can
-     * upload nothing, and may have no claim in the tier. Any thread.
+     * True if this is an interim owner that Redis has forgotten. Any thread.
+     *
+     * <p>Redis may come back from a restart or failover with a state from before this owner's start. It then has an
+     * earlier owner's claim again, and lacks all that this owner wrote ({@code isUndone}). An owner with archives
+     * uploads those events, and its claim in the tier shows the next owner that it existed. An interim owner can upload
+     * nothing, and may have no claim there. So its node must remember the loss, for the next owner to report a gap.
      */
     public boolean isForgotten() {
         return opened.tierOwner() == null && liveLog.isUndone();
     }
 
-    /** True if a cluster's shard has permanently lost its Redis prefix or its tier. Any thread. */
+    /**
+     * True if this owner of a cluster's shard must stop, because another owner's claim has replaced its own in Redis or
+     * in the tier. That is permanent. Any thread.
+     */
     public boolean isFenced() {
         TierOwner owner = opened.tierOwner();
         return owner == null ? liveLog.isFenced() : Succession.isFenced(liveLog.isFenced(), owner);
@@ -581,6 +615,9 @@ public final class Shard {
                 pruning.run(streams.view());
             }
         });
+        // news().around wraps appends, here those of collections and below those of clients. An append to a member of a
+        // spread stream then first waits until the member has aligned its ids with the other members', and is announced
+        // to them afterwards. Appends to other streams pass unchanged.
         if (options.shards() > 1) {
             collections.appendThrough(members.news()::around);
             collections.begin(interim().isPresent());
@@ -670,6 +707,7 @@ public final class Shard {
     private final class Leaving implements HandOver.Ports {
         @Override
         public boolean redisLostClaim() {
+            // Redis has gone back to an earlier owner's claim, and lacks all that this owner wrote.
             return liveLog.isUndone();
         }
 

@@ -17,7 +17,7 @@ public final class ClusterTier {
     /** Longest pause before a shard repeats uploads that have failed. The pause doubles with each failure. */
     public static final int UPLOAD_PAUSE_SECONDS_MAX = 30;
 
-    /** Most shard folders that are opened, whatever number a claim names. */
+    /** Maximum number of shard folders that are opened, whatever number a claim names. */
     private static final int SHARDS_MAX = 256;
 
     private ClusterTier() {}

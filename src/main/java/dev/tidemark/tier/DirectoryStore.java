@@ -37,8 +37,8 @@ public final class DirectoryStore implements ObjectStore {
      */
     private static final Pattern DAY = Pattern.compile(".*/log/\\d{4}-\\d\\d-\\d\\d");
     /**
-     * Most attempts to create a file. A few are enough, because each one fails only if another deletion has just
-     * emptied the folder.
+     * Maximum number of attempts to create a file. A few are enough, because each one fails only if another deletion
+     * has just emptied the folder.
      */
     private static final int ATTEMPTS = 16;
 

@@ -38,7 +38,7 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     private static final Pattern NAME =
             Pattern.compile(PREFIX + "(\\d{18})_(\\d{18})_(\\d{18})_(\\d{18})_([0-9a-f.-]*)");
 
-    /** Most runs in a copy: so many fit into a file name. */
+    /** Maximum number of runs in a copy: so many fit into a file name. */
     private static final int RUNS_MAX = 6;
 
     private static final int DIGEST_LENGTH = 10;

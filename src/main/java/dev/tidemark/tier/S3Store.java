@@ -57,7 +57,7 @@ final class S3Store implements ObjectStore {
     private static final String KEPT_CONNECTIONS = "http.maxConnections";
 
     private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
-    /** Most objects in one page of a listing. */
+    /** Maximum number of objects in one page of a listing. */
     private static final int LISTED_MAX = 1_000;
 
     /**

@@ -22,8 +22,8 @@ public record Term(String claim, List<String> heirs) {
     private static final Logger LOG = LoggerFactory.getLogger(Term.class);
 
     /**
-     * Most heirs that are remembered. The claim of an older one is mistaken for a successor's, which costs one more
-     * start.
+     * Maximum number of heirs that are remembered. The claim of an older one is mistaken for a successor's, which costs
+     * one more start.
      */
     private static final int HEIRS_MAX = 8;
 

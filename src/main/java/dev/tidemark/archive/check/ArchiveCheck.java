@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
  * streams. The check never writes, and doesn't use the queue library, which could write or repair. Blocks; one thread
  * at a time. Other threads may append meanwhile.
  *
- * <p>A <i>cycle</i> is the number of a roll file's day or hour.
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. A file's <i>start</i> is its header and first waypoint.
+ * It has two cycles: {@code cycle()} from the file's name, and {@code content()} from the waypoint. They differ if the
+ * file was renamed. The check reads all starts first, and then the files themselves. {@link CheckRules} judges what it
+ * reads.
  */
 public final class ArchiveCheck implements StreamCheck {
     /** Excerpts that one call of {@link #next} examines. */
@@ -51,7 +54,11 @@ public final class ArchiveCheck implements StreamCheck {
     private final CheckedFiles files;
     private final CheckRules rules;
     private final @Nullable OpenFiles running;
+
+    /** The names of the files in which the whole check has found damage. */
     private final Set<String> damaged = new TreeSet<>();
+
+    /** The findings of the current call of {@link #next}. */
     private final List<Finding> found = new ArrayList<>();
 
     private boolean done;
@@ -62,9 +69,15 @@ public final class ArchiveCheck implements StreamCheck {
     private final List<CheckedFiles.Start> starts = new ArrayList<>();
 
     private boolean startsRead;
+
+    /** The index in {@link #starts} of the file that is being checked. */
     private int file;
+
     private @Nullable RollFileScan scan;
+
+    /** The total size of the files that are checked already. */
     private long bytesOfEarlier;
+
     private long bytesTotal;
     private int filesSeen;
 
@@ -230,7 +243,9 @@ public final class ArchiveCheck implements StreamCheck {
             if (open == null) {
                 filesSeen++;
                 scan = new RollFileScan(folder.file(start.cycle()), excerptBytesMax);
-                // A spacing other than the usual one means that the file was made for blocks.
+                // A file's index lists every n-th excerpt, and n is its spacing: 256 in a file for single events, and
+                // 16 in one for blocks. The rules need to know which kind this is, because a damaged block can explain
+                // any number of missing events.
                 rules.begin(
                         start,
                         scan.header.spacing() != RollFileHeader.SPACING,

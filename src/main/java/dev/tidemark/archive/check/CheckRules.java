@@ -31,7 +31,7 @@ import java.util.function.Consumer;
  * may be an unfinished write, and is only a note.
  */
 public final class CheckRules {
-    /** Most findings of one kind that are reported for one file; the rest are only counted. */
+    /** Maximum number of findings of one kind that are reported for one file; the rest are only counted. */
     private static final int ALIKE_MAX = 20;
 
     private final ArchiveFolder folder;

@@ -29,9 +29,10 @@ public final class QuickCheck {
      * The result of a check, from which the next one continues. Its size doesn't depend on the number of files, because
      * one is kept for each folder.
      *
-     * @param changed differs after each change of the folder; for a closed archive, also after each use
+     * @param changed a hash of the folder's state at the check: its time of modification, and the newest file of an
+     *     open archive. While the hash stays the same, a finished check isn't repeated
      * @param through cycle of the newest file whose head was read, or {@link RollFiles#NONE}
-     * @param files hash of the cycles up to there
+     * @param files hash of the cycles up to there, which shows the next check if files were added or removed among them
      * @param usable cycle of the newest usable file among those, or {@link RollFiles#NONE}
      * @param hasFaults true if files are missing or unusable
      * @param isUnfinished true if the budget ran out before the last file
@@ -50,7 +51,10 @@ public final class QuickCheck {
         public static final Result NONE =
                 new Result(Long.MIN_VALUE, RollFiles.NONE, 0, RollFiles.NONE, false, false, 0, 0);
 
-        /** A folder with faults is read from its start again, because a file may have been repaired. */
+        /**
+         * True if the next check may skip the files that this one has read. A finished check that found faults starts
+         * over, because a file may have been repaired.
+         */
         private boolean continuesWith(int[] cycles) {
             return (isUnfinished || !hasFaults) && files == hash(cycles, through);
         }
@@ -83,6 +87,7 @@ public final class QuickCheck {
         }
         VerifiedEnd verified = verifiedBy(view);
         int[] cycles = folder.cycles();
+        // Report the damaged files that were put aside under another name.
         List<String> aside = folder.names().stream()
                 .filter(name -> name.contains(RollFiles.SUFFIX + ArchiveFolder.DAMAGED))
                 .sorted()
@@ -94,9 +99,9 @@ public final class QuickCheck {
         // A file seems to be missing, but the archive has begun a newer file during the check. A pruning may then have
         // removed the file that was the newest. Report nothing, and let the next check start over.
         if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != verified.cycle()) {
-            // The newest file is another by now, so a pruning may have removed the one that we miss.
             return Result.NONE;
         }
+        // The predicate selects the files that this check has examined and that exist.
         faults.quickChecked(
                 stream,
                 wrong,

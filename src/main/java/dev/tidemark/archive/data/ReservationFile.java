@@ -20,17 +20,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file with a data directory's reservation of ids: a time below which ids may have been assigned. A restart
- * continues above it, so no id is assigned twice. The file also records how the server stopped. All calls block; one
- * thread at a time.
+ * continues above it, so no id is assigned twice. Calls block unless they say otherwise; one thread at a time.
+ *
+ * <p>The file also holds what the next start needs to decide if events may be lost: how the server stopped, which Redis
+ * process had the events, and any loss that an earlier start suspected. The start combines this with
+ * {@link AcknowledgedFile}, a second file with each stripe's newest acknowledged entry. Two unrelated values are stored
+ * too, because this file is written regularly: {@link Progress} and {@link #lastRunMs}.
+ *
+ * <p>In a cluster, each owner of a shard starts on a new directory. There the file's text travels to the next owner
+ * through Redis ({@link #restore}), or after a clean stop through the tier ({@link #inherit}).
  */
 public final class ReservationFile {
-    /** Stands for the run id of a Redis whose loss would have lost nothing, because a replica had the same. */
+    /**
+     * Stored instead of Redis's run id while replicas have every acknowledged event. A failover then loses nothing, so
+     * the next start suspects no loss if it finds another run id.
+     */
     public static final String REPLICATED = "replicated";
 
     private static final int FORMAT = 1;
 
     private final Path file;
+
+    /** The highest reservation limit so far. The current limit may be lower, because a clean stop lowers it. */
     private volatile long highestMs;
+
     /** True if the text came from another data directory. */
     private boolean restored;
 
@@ -39,10 +52,13 @@ public final class ReservationFile {
 
     private volatile Progress progress = Progress.NONE;
 
-    /** The reservation that this process has written last. */
+    /** The reservation that this process has written last, for {@link #rewrite}. */
     private @Nullable Reservation written;
 
+    /** The time that the file has now as the shard's last time of running; 0 if it has none. */
     private volatile long lastRunMs;
+
+    /** Supplies the value of {@link #lastRunMs} for each write. Returns 0 until {@link #setRunClock} is called. */
     private volatile LongSupplier runsAtMs = () -> 0;
 
     ReservationFile(Path file) {
@@ -54,15 +70,19 @@ public final class ReservationFile {
      *
      * @param highMs the reservation limit: ids whose Unix milliseconds are below this may have been assigned
      * @param clean true if the server stopped cleanly afterwards
-     * @param redisRunId run id of the Redis that held the entries, if known
-     * @param stoppedMs time that no stream's clock had passed at a clean stop; for a running process, the time at which
-     *     its ids began
+     * @param redisRunId the run id of the Redis that held the entries, if known; or {@link #REPLICATED}. Redis gets a
+     *     new run id at each restart
+     * @param stoppedMs shows the next start how far the streams' order was final. After a clean stop, it is the time of
+     *     the stop, which no stream's clock had passed. While a process runs, it is the time at which that process's
+     *     ids and frontiers began
      * @param lostBelowMs Redis may have lost, without a trace, the newest entries that were acknowledged before this
-     *     time, in Unix milliseconds; 0 if that never happened
-     * @param lossMark differs for each start that has suspected such a loss; 0 if none has, or if an older version
-     *     wrote last
-     * @param frontiers positions up to which order was final at a clean stop, for streams where {@code stoppedMs} isn't
-     *     enough
+     *     time, in Unix milliseconds; 0 if that never happened. A stream reports a gap from its last known event up to
+     *     this time. Later reservations repeat the value, for streams that haven't been opened yet
+     * @param lossMark a number that identifies the newest suspicion of such a loss. Each new stream copies the number
+     *     into its record. A stream with the current number was thus created after the loss, and gets no gap. 0 if no
+     *     loss was suspected, or if an older version wrote last
+     * @param frontiers the positions up to which order was final at a clean stop. Lists only the streams whose frontier
+     *     lay beyond the default, which is {@code stoppedMs} minus the stream's acceptance window
      */
     public record Reservation(
             long highMs,
@@ -76,7 +96,10 @@ public final class ReservationFile {
             frontiers = Map.copyOf(frontiers);
         }
 
-        /** True if the newest acknowledged entries may be missing in the Redis with this run id. */
+        /**
+         * True if the newest acknowledged entries may be missing in the Redis with this run id. That is so if Redis has
+         * restarted or failed over since, unless replicas had everything.
+         */
         public boolean suspectsLoss(String runId) {
             return !runId.equals(redisRunId) && !REPLICATED.equals(redisRunId);
         }
@@ -93,11 +116,15 @@ public final class ReservationFile {
     }
 
     /**
-     * The marks by which a single server compares its directory with an external Redis. Older versions drop them. Each is 0 if unknown.
+     * The <i>progress marks</i>: three rising numbers that a single server keeps both in this file and in an external
+     * Redis. They reveal at a start that one of the two was replaced by an older copy, such as a backup. If Redis has a
+     * higher {@code writes} than the file, the directory is older. If the file has a higher {@code beat} or
+     * {@code start} than Redis, then Redis is older. {@code ProgressMarks} compares them. Each is 0 if unknown, as
+     * after a write by an older version.
      *
-     * @param writes rises with each write of this file; Redis gets it afterwards
-     * @param beat the last heartbeat, a periodic write of the server, that Redis had confirmed
-     * @param start the mark that the writer's start has left in Redis
+     * @param writes counts the writes of this file. Redis gets the number only after the file has it
+     * @param beat the number of the last heartbeat that Redis had confirmed. The server writes one every few seconds
+     * @param start the number that the writing process stored in Redis when it started
      */
     public record Progress(long writes, long beat, long start) {
         public static final Progress NONE = new Progress(0, 0, 0);
@@ -148,8 +175,8 @@ public final class ReservationFile {
     }
 
     /**
-     * Adopts the reservation of another data directory, unless the text is empty. No write is fsynced from now on,
-     * because the next server gets the text in the same way.
+     * Adopts the reservation that a shard's previous owner has stored in Redis, unless the text is empty. No write is
+     * fsynced from now on, because the next owner also takes its text from Redis, and never reads this file.
      */
     public synchronized void restore(String text) {
         forced = false;
@@ -176,22 +203,31 @@ public final class ReservationFile {
     }
 
     /**
-     * The highest reservation limit that was ever read or written; 0 if the file is of a version that didn't know
-     * {@link AcknowledgedFile}.
+     * The highest reservation limit that was ever read or written. An archived event above it shows that the archive is
+     * newer than this file.
+     *
+     * <p>Versions without an {@link AcknowledgedFile} didn't store this value, so it is 0 after them. A value above 0
+     * thus also shows a start that the directory should have such a file, and that a missing one was lost.
      */
     public synchronized long highestMs() {
         return highestMs;
     }
 
     /**
-     * The writer's clock time, as last read or written; 0 if unknown. Older versions drop it. Doesn't block; any
-     * thread.
+     * The time at which the shard was last known to run, in Unix milliseconds. A start compares it with the clock to
+     * notice a long pause or a wrong clock, before retention removes events by age. 0 if unknown, as after a write by
+     * an older version. Doesn't block; any thread.
      */
     public long lastRunMs() {
         return lastRunMs;
     }
 
-    /** Sets the clock whose time is stored with each later reservation. */
+    /**
+     * Sets the source of the time that each later write stores as {@link #lastRunMs}.
+     *
+     * @param believedMs the time that the shard takes for true, which differs from the wall clock while a jump of that
+     *     clock is in doubt; 0 if unknown
+     */
     public void setRunClock(LongSupplier believedMs) {
         runsAtMs = believedMs;
     }
@@ -220,7 +256,10 @@ public final class ReservationFile {
         return frontiers;
     }
 
-    /** The text of a reservation that follows the present one, for {@link #restore}. Doesn't block; any thread. */
+    /**
+     * Returns the text that a write of this reservation would store, but writes nothing. A hand-over passes this text
+     * to the next owner. Doesn't block; any thread.
+     */
     public String format(Reservation reservation) {
         return format(reservation, Progress.NONE);
     }
@@ -257,7 +296,7 @@ public final class ReservationFile {
         return json.encode() + "\n";
     }
 
-    /** Replaces the reservation, which is on disk when the call returns. */
+    /** Replaces the reservation, and stores no progress marks. Fsyncs the file, except after {@link #restore}. */
     public void write(Reservation reservation) {
         write(reservation, before -> Progress.NONE);
     }
@@ -276,7 +315,10 @@ public final class ReservationFile {
         }
     }
 
-    /** Writes the reservation of this process again, with the next progress. Does nothing before the first write, or after a stop. */
+    /**
+     * Writes the reservation of this process again, only to advance the progress marks. A copy of the directory from
+     * before this write can then be recognized as older. Does nothing before the first write, or after a stop.
+     */
     public synchronized void rewrite(UnaryOperator<Progress> advance) {
         if (written != null && !written.clean()) {
             write(written, advance);

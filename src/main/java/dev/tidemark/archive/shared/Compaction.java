@@ -64,8 +64,9 @@ final class Compaction {
      * The last entry number of the old files. Everything that is written during the compaction lies above it.
      *
      * <p>The old files are removed in <i>passes</i>, each of which goes through CHOOSING, COPYING and WAITING. A pass
-     * removes the entries above {@link #removedThrough} up to {@link #passEnd}, so {@code gone <= leaving <= cut}. Usually one
-     * pass removes all old files. If disk space is short, each pass removes only the oldest one.
+     * removes the entries above {@link #removedThrough} up to {@link #passEnd}, so
+     * {@code removedThrough <= passEnd <= cut}. Usually one pass removes all old files. If disk space is short, each
+     * pass removes only the oldest one.
      */
     private final long cut;
 

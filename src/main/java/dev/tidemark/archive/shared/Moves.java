@@ -166,7 +166,7 @@ public final class Moves {
             return;
         }
         Summary summary = row.summary();
-        // Open the folder, if there is one, because isOpen() needs its end.
+        // Open the folder, if there is one, because hasUnfinishedMove() needs its end.
         var unused = parts(row).folder();
         try {
             if (hasUnfinishedMove(row, summary)) {
@@ -405,8 +405,8 @@ public final class Moves {
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
             var unused = fits.apply(row.summary());
-            // The stream gets its first folder, which is written in one go. The mark records that a failure may leave a
-            // partial folder behind.
+            // The stream gets its first folder, which is written in one go. The flag FOLDER_BEGUN records that a
+            // failure may leave a partial folder behind.
             Runnable endMove = queue.host().beginMove(id);
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             queue.folders.write(record, header.keyState(), all);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows of all streams in the shared queue, built by applying its entries in order. This class is the only writer of
- * each {@link Row}. One thread at a time applies entries. Any thread may read, set a mark or report a loss.
+ * each {@link Row}. One thread at a time applies entries. Any thread may read, set a flag of a row or report a loss.
  *
  * <p>The <i>upkeep</i> ({@link QueueUpkeep}) is the queue's background work. It uses the counts here to decide when a
  * compaction is due.

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>parts</i> are the stream's body and its pieces.
  *
- * <p>Normally {@code verifiedThrough} is {@link Position#ZERO} and {@code verifiedOrdinal} is 0. They are set when the
- * archive may lack its newest events. Suppose that events 1 to 80 were archived, and the piece with 76 to 80 becomes
- * unreadable. Then {@code end} goes back to event 75, {@code verifiedThrough} is the id of event 80, and
- * {@code verifiedOrdinal} is 80 ({@link #cutTo}). If a loss is only suspected, {@code verifiedThrough} alone is set
+ * <p>Normally {@code mayReachThrough} is {@link Position#ZERO} and {@code ordinalBeforeLoss} is 0. They are set when
+ * the archive may lack its newest events. Suppose that events 1 to 80 were archived, and the piece with 76 to 80
+ * becomes unreadable. Then {@code end} goes back to event 75, {@code mayReachThrough} is the id of event 80, and
+ * {@code ordinalBeforeLoss} is 80 ({@link #cutTo}). If a loss is only suspected, {@code mayReachThrough} alone is set
  * ({@link #withSuspectedLoss}). Later folds reset each of the two once they reach it ({@link #folded}).
  *
  * <p>Format 8 is the version of the stored data that introduced pieces and bases. A young stream has only one stripe,
@@ -249,7 +249,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
         // A fold may archive a loss that no event follows. The excerpt with that loss could be damaged later, so the
-        // summary keeps the loss's end too. The last two arguments below reset verifiedThrough and verifiedOrdinal,
+        // summary keeps the loss's end too. The last two arguments below reset mayReachThrough and ordinalBeforeLoss,
         // each as soon as the archive has reached it.
         Position verified = Position.max(mayReachThrough, lostThrough);
         return new Summary(

@@ -44,13 +44,17 @@ import org.jspecify.annotations.Nullable;
  * folder. While the stream is <b>direct</b>, all calls go to the folder. Callers don't notice a change between these
  * states.
  *
- * <p>The fold treats lost newest entries like lost files: W stays, and the live log is searched for the events.
+ * <p><b>A loss at the end.</b> The queue's entries with a stream's newest events may become unreadable, through damage
+ * or a removed file. The watermark W doesn't go back then, but {@link #readableThrough} does. The fold searches memory
+ * and the live log for the events between the two, and archives them again. Those that it doesn't find are archived as
+ * a loss. Until then, the summary remembers the old end, in {@code mayReachThrough} and {@code ordinalBeforeLoss}.
  *
  * <p>The state is in the stream's {@link Row}, so a stream may have many of these objects. Only one of them appends.
  *
  * <p>The recent part consists of a <i>body</i> and the pieces after it, which are together its <i>parts</i>. The row's
  * <i>summary</i> has the totals of the whole archive. A <i>cycle</i> is the number of a roll file's day or hour.
- * <i>Forced</i> means fsynced.
+ * <i>Forced</i> means fsynced. Each part is one numbered <i>entry</i> of the queue. {@code parts().newest()} is the
+ * number of the stream's newest entry, or 0 if the recent part is empty. A {@link Mark} is a flag of the row.
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /**
@@ -82,6 +86,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** The folder's archive as last found, so that calls still have one after the stream's deletion. */
     private volatile @Nullable ArchiveAppender lastFolder;
 
+    /** Caches the rule that assigns the stream's events to roll files; null until its first use. */
     private volatile @Nullable RollRule rule;
 
     // Used only by the thread that appends.
@@ -216,6 +221,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public Position earliest() {
+        // The folder has the older events. Only if it has none does the recent part have the earliest one.
         Position inFolder = ofFolder(ArchiveReader::earliest, Position.ZERO);
         return inFolder.equals(Position.ZERO)
                 ? dispatch(ArchiveReader::earliest, now -> now.summary.end().first())
@@ -284,6 +290,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public long verifiedOrdinal(int stripe) {
+        // After a loss at the end, this is the last ordinal that the archive had before. Otherwise it is 0.
         return dispatch(folder -> folder.verifiedOrdinal(stripe), now -> now.summary.ordinalBeforeLoss());
     }
 
@@ -312,7 +319,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (now == null) {
             folder().open();
         } else if (!now.row.is(Mark.CHECKED) || !now.row.state().isAlive()) {
-            // This is the first use since the stream was idle. For a deleted stream, checkEnd() throws.
+            // The flag CHECKED is missing at the first use since the stream was idle. checkEnd() reads the newest
+            // entry, and moves the summary's end back if that entry is gone. For a deleted stream, it throws.
             now.parts.checkEnd();
             queue.moves.opened(now.row);
         } else {
@@ -405,7 +413,10 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return verifyBeforeFold();
     }
 
-    /** Relies on the queue's last verification, because each write of the queue verifies its files anyway. */
+    /**
+     * Begins a fold: drops anything that a failed fold has left unwritten, and returns the newest readable event.
+     * Unlike {@link #verify}, this doesn't check the queue's files, because each write of the queue does that anyway.
+     */
     @Override
     public Position verifyBeforeFold() {
         unforced = null;
@@ -420,8 +431,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             var unused = ofFolder(ArchiveAppender::verify, Position.ZERO);
             queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
-        // The queue has lost files, perhaps with this stream's newest entry. Without the mark, open() reads that entry
-        // again, and moves the stream's end back if it is gone.
+        // The queue has lost files, perhaps with this stream's newest entry. Clear the row's flag CHECKED, so that
+        // open() below reads that entry again. If the entry is gone, the position that this method returns lies below
+        // W, and the fold searches for the lost events.
         if (queue.log().mayLack(now.summary.parts().newest())) {
             queue.rows.unmark(now.row, Mark.CHECKED);
         }
@@ -548,17 +560,20 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         byte[] excerpts = piece.end();
         Summary next = piece.addTo(now.summary);
-        // A stream may use pieces if the queue's format has them, and the stream is adopted or plain. Plain means that
-        // its events arrive in their final order, and that it is no member of a spread stream.
+        // `hasPieces` says that the stream is allowed to use pieces, not that it has any. Without them, each fold
+        // rewrites the whole body. Pieces are allowed if the queue's format has them, and the stream is adopted or
+        // plain. Plain means that its events arrive in their final order, and that it is no member of a spread stream.
         boolean hasPieces = queue.writesPieces()
                 && (id.generation().isAdopted() || queue.host().isPlain(id));
         if (mustLeave(next, excerpts.length, hasPieces)) {
+            // Write the recent part and this fold's excerpts to the folder. The stream is direct from now on.
             smallFolds = 0;
             queue.moves.leave(now.row, excerpts, piece::addTo);
             return null;
         }
-        // The usual case: the stream has a body already, and the fold adds a piece. That isn't possible after the
-        // newest parts were lost (verifiedOrdinal > 0), because the row still lists them. A new body replaces them.
+        // The usual case: the stream has an entry in the queue already, and the fold adds a piece after it. That isn't
+        // possible after a loss at the end (ordinalBeforeLoss > 0), because the row still lists the unreadable entries.
+        // The new body below replaces them.
         if (hasPieces && now.summary.parts().newest() > 0 && now.summary.ordinalBeforeLoss() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
@@ -576,17 +591,22 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     /**
-     * True if this fold must make the stream direct. A stream with a loss at its end that isn't archived yet stays up
-     * to {@link SharedQueue#BYTES_CEILING}, because only the summary knows of that loss.
+     * True if this fold must take the stream out of the shared queue, and make it direct.
+     *
+     * <p>A stream may have a known or suspected loss after its last event ({@code isCertain()} is false). Only the
+     * summary records that, and a folder has no field for it. So such a stream remains in the queue although it is too
+     * large, until its recent part exceeds the hard limit {@link SharedQueue#BYTES_CEILING}.
      *
      * @param next the summary with this fold's events, but without its bytes
      * @param hasPieces true if the stream may use pieces
      */
     private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
         int bytes = next.parts().bytes() + pieceBytes;
+        // True if background moves keep the recent part small, by copying its events to the folder while the stream
+        // stays young. Adopted streams, and those without pieces, get no such moves.
         boolean canMove = hasPieces && !id.generation().isAdopted();
-        // A stream that can move its events to the folder later leaves only for one large piece. Any other stream
-        // leaves when its whole recent part is too large, when it has a folder already, or after too many rewrites.
+        // A stream with such moves leaves only if this one fold is too large. Any other stream leaves when its whole
+        // recent part is too large, when it has a folder already, or after too many rewrites.
         boolean isTooLarge = canMove
                 ? pieceBytes > queue.bytesMax()
                 : bytes > queue.bytesMax()

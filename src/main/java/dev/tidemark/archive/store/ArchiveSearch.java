@@ -20,7 +20,7 @@ public final class ArchiveSearch {
     /** The distance between entries of a file's index, in excerpts. After damage, reading can resume at an entry. */
     private static final int SPACING = 256;
 
-    /** Most excerpts in a damaged range that are tried one by one. */
+    /** Maximum number of excerpts in a damaged range that are tried one by one. */
     private static final int HOLE_STEPS_MAX = 1_024;
 
     private final ReaderLease lease;

@@ -15,6 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Concatenates parts of a stream's archive, such as a body and its pieces, into one {@link SmallArchive}. Each part
  * begins with a waypoint, which has the totals before the part. So parts may overlap, and a missing part is noticed:
  * its ordinals are recorded as lost. One thread.
+ *
+ * <p>A part is a sequence of <i>excerpts</i>: waypoints, events or blocks, records of missing ordinals, and checkpoints
+ * of producers. An excerpt's <i>key</i> is the id of its last event, or else that of the event before it. These
+ * archives have one stripe, so a 0 in calls such as {@code lastOrdinal(0)} is that stripe.
  */
 public final class Splice {
     /** Blocks with fewer events and bytes than these are compressed anew with their neighbours. */
@@ -24,14 +28,18 @@ public final class Splice {
 
     private final Generation generation;
     private final SmallArchive.Appender archive;
+
+    /** The last event before the result. */
     private final Position start;
+
+    /** The excerpt that {@link #add} has just read. The object is reused. */
     private final Excerpt excerpt = new Excerpt();
 
     /** True after {@link #forReaders}. */
     private boolean repeatsLosses;
     /**
-     * The key of the newest checkpoint of producers; older ones are dropped. Null unless {@link #packing} was called,
-     * so this field also says whether small blocks are compressed anew.
+     * Has two purposes, both set by {@link #packing}. If it isn't null, small blocks are compressed anew. And
+     * checkpoints of producers with a lower key are dropped, because the one at this key replaces them.
      */
     private @Nullable Position checkpointsFrom;
 
@@ -72,7 +80,8 @@ public final class Splice {
 
     /**
      * Makes the result repeat the records of losses that directly follow its start, although the starting totals count
-     * them. Readers need those records, because they get a gap together with the next event.
+     * them. For example, the result begins after event 70, and the ordinals 71 to 75 are recorded as lost. That record
+     * has event 70 as its key, so it looks like an overlap. But a reader of event 76 needs the record to get its gap.
      */
     public Splice forReaders() {
         repeatsLosses = true;
@@ -137,6 +146,7 @@ public final class Splice {
     }
 
     private void events() {
+        // The result has all of these events already.
         if (excerpt.compareKey(known) <= 0) {
             return;
         }
@@ -179,6 +189,9 @@ public final class Splice {
         }
     }
 
+    /**
+     * True if the current excerpt, a part of a checkpoint, is neither an overlap nor replaced by a newer checkpoint.
+     */
     private boolean isWantedCheckpoint() {
         Position from = checkpointsFrom;
         return excerpt.compareKey(known) > 0 && (from == null || excerpt.compareKey(from) >= 0);

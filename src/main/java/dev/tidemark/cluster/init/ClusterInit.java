@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * InitMarker} is written first and last, and keeps nodes from starting in between.
  */
 public final class ClusterInit {
-    /** Most attempts to list a source, whose server may remove objects meanwhile. */
+    /** Maximum number of attempts to list a source, whose server may remove objects meanwhile. */
     private static final int LISTINGS_MAX = 5;
 
     private final ObjectStore source;

@@ -13,8 +13,8 @@ final class DeliveredGaps {
     private static final int TAKES_MAX = 8;
 
     /**
-     * Most reports for one ticket. The Redis port skips gaps and takes again with the same ticket, which would
-     * otherwise never end.
+     * Maximum number of reports for one ticket. The Redis port skips gaps and takes again with the same ticket, which
+     * would otherwise never end.
      */
     private static final int TIMES_MAX = 3;
 

@@ -7,12 +7,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The events that a group's state allows a take to get now.
+ * The events that a group's state allows a take to get now. An offer has two parts. <i>Due</i> events are pending
+ * already, and ready for a delivery, for example after a release. <i>New</i> events lie after the group's position, and
+ * the caller reads them from the stream.
+ *
+ * <p>An <i>ordered</i> group lets one consumer work at a time. A group <i>with keys</i> ({@code order_key}) keeps the
+ * order only among events of the same key. A <i>move back</i> sets a group's position to an earlier event, and so can
+ * leave pending events above the position.
  *
  * @param due the due events, sorted by id
- * @param alone true if {@code due} has one event that must be delivered alone
- * @param room most new events, not yet limited to the take's {@code max}. With {@code order_key}, any value above 0
- *     means that the position may advance
+ * @param alone true if {@code due} has one event that must be delivered without others, because it has failed
+ *     repeatedly. So one bad event doesn't make a whole batch fail
+ * @param room the maximum number of new events that may follow the due ones. The caller still has to apply the take's
+ *     {@code max}. With keys, only 0 or not 0 matters: any value above 0 means that the position may advance
  */
 record Offer(List<TrackedEvent> due, boolean alone, int room) {
 
@@ -40,6 +47,7 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
             if ((room > 0 || group.keys != null) && tracked.id.isAfter(group.position)) {
                 break;
             }
+            // In an ordered group, a consumer has postponed an earlier event. All later events wait for that one.
             if (group.followsPostponed(tracked)) {
                 break;
             }
@@ -58,8 +66,9 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
     }
 
     /**
-     * Number of new events that the group has room for. In an ordered group, pending events above the position don't
-     * count, so they can't block the earlier events that they wait for.
+     * The maximum number of new events that the group's limits allow. Each new event becomes pending. So it counts
+     * against the group's {@code max_pending}, and against the limits on <i>tracked</i> (pending and dead) events,
+     * which protect the heap. {@code roomToTrack()} is the number that these last limits still allow.
      */
     private static int room(Group group, Take take) {
         // An ordered group delivers nothing new while it waits for a postponed event.
@@ -72,11 +81,19 @@ record Offer(List<TrackedEvent> due, boolean alone, int room) {
         }
         if (group.keys != null) {
             // After a move back, the position must be able to reach the pending events above it, even in a full group.
+            // Otherwise roomToPass() applies: the free places under max_pending, plus those for events that wait for
+            // their key.
             return group.hasPendingAbove() ? 1 : Math.min(group.roomToPass(), group.roomToTrack());
         }
+        // A group without any order. roomToWake() is max_pending minus the held, delayed and due events. Scheduled
+        // events, which wait for a time, don't count there. roomToSchedule() is roomToTrack(), but counts all pending
+        // events against max_pending while the process is short of room.
         if (!group.settings.ordered()) {
             return Math.min(group.roomToWake(), group.roomToSchedule());
         }
+        // An ordered group. The `later` pending events lie above the position after a move back, and don't count. They
+        // wait for the earlier events, and would otherwise block these. For example, with max_pending 10 and 10 pending
+        // events, 4 of them above the position, there is room for 4.
         int later = group.pending.tailMap(group.position, false).size();
         return Math.max(0, Math.min(group.settings.pendingMax() - group.pending.size() + later, group.roomToTrack()));
     }

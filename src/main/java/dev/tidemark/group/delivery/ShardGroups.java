@@ -184,8 +184,8 @@ public final class ShardGroups implements Groups {
     }
 
     /**
-     * Fails a read-only call if the shard may have another owner. The fence stops only writes, so such a call could
-     * show the state from before a take-over.
+     * Fails a read-only call if the shard may have another owner. A new owner shuts the old one out of Redis, but that
+     * stops only writes, so such a call could show the state from before a take-over.
      */
     private <T> Future<T> ofOwner(Future<T> view) {
         return view.compose(shown -> {

@@ -18,7 +18,13 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Resolves a {@link Start} to a position in the stream. */
+/**
+ * Resolves a {@link Start}, such as {@code earliest}, {@code latest}, an id or a time, to a group's position in the
+ * stream. The group then gets the events after that position.
+ *
+ * <p>Gaps may follow the position. A group that starts at an id or a time reports them all. One that starts at
+ * {@code earliest} or {@code latest} skips those that don't concern it, such as events that had expired before.
+ */
 final class Starts {
 
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
@@ -29,7 +35,7 @@ final class Starts {
      * A resolved start.
      *
      * @param set the change that moves a group there
-     * @param known the gaps that the group starts inside, and that it won't report
+     * @param known the skipped gaps that reach beyond the start. The group remembers them, so that it won't report them
      */
     record Found(Change.SetPosition set, List<KnownGap> known) {}
 
@@ -99,6 +105,8 @@ final class Starts {
      * event.
      */
     private static List<Gap> old(Pages.First next) {
+        // gapsMet() has the gaps that a take would report at once: those that begin before the next event. Without a
+        // next event, it has those that the read has passed completely, so that no new event can fall into them.
         return Stream.concat(expired(next).stream(), next.gapsMet().stream())
                 .distinct()
                 .toList();
@@ -124,7 +132,8 @@ final class Starts {
             }
             // The ordinal at the start: the one before the next event, or the stream's last if no event follows.
             long ordinal = id == null ? lastOrdinal : next.ordinal() - 1;
-            // The ordinal is known only if no gap remains between the start and the next event.
+            // The ordinal is known only if no gap remains between the start and the next event. Otherwise -1 stands for
+            // unknown.
             boolean whole = passed.containsAll(next.gaps());
             return new Found(
                     new Change.SetPosition(null, start, whole ? ordinal : -1, false), KnownGap.above(start, passed));

@@ -57,7 +57,7 @@ final class StreamGroups {
     private static final int ENTRY_BYTES = 1 << 10;
     /** Longest list that needs no reservation of memory. */
     private static final int SHORT_LIST = 64;
-    /** Most reads that run at the same time for one list of groups. */
+    /** Maximum number of reads that run at the same time for one list of groups. */
     private static final int LIST_READS = 8;
 
     private final JournaledGroups journaled;

@@ -46,7 +46,7 @@ final class Takes {
     /** Time without takes after which the group drops its read-ahead, and stops following the stream. */
     private static final long IDLE_MS = 5_000;
 
-    /** Most pages that a take searches for more deliverable events, once it has something to deliver. */
+    /** Maximum number of pages that a take searches for more deliverable events, once it has something to deliver. */
     private static final int SEARCH_PAGES = 16;
 
     /** Interval at which the position is stored while a filter finds no matches. */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class UnloadedGroups {
     /**
-     * Most groups whose status is kept. Groups with a backlog or dead letters may raise the number to twice as many.
+     * Maximum number of groups whose status is kept. Groups with a backlog or dead letters may raise the number to
+     * twice as many.
      */
     private static final int STATUSES_MAX = 1_000;
 

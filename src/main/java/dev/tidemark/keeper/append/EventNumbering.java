@@ -243,7 +243,8 @@ public final class EventNumbering {
 
     private Problem notImportable(NewEvent event, Position id, Position last) {
         String shown = EventId.fits(last) ? EventId.of(last).toString() : "none";
-        // The id is new to the stream, and is refused only because of a fence. That surprises users, so explain it.
+        // The id is new to the stream, and is refused only because of a fence, which has raised the Redis key's last id
+        // after a kill or a lost connection. That surprises users, so explain it.
         boolean belowFence = !id.isAfter(last) && Mint.isFence(last) && id.isAfter(stream.newest());
         return new Problem(
                         Problem.Kind.NONMONOTONIC,

@@ -24,9 +24,9 @@ public final class ProducerHistory {
     public static final long KEY_MS = StoredRequest.KEY_MS;
     /** Time without requests after which a producer may be evicted for a new one. */
     static final long SILENT_MS = 15 * 60_000L;
-    /** Most producers of a stream. */
+    /** Maximum number of producers of a stream. */
     public static final int PRODUCERS_MAX = 10_000;
-    /** Most idempotency keys of a stream. */
+    /** Maximum number of idempotency keys of a stream. */
     public static final int KEYS_MAX = 100_000;
 
     /** One in this many producers is evicted at once when room is needed, because the search is expensive. */

@@ -174,8 +174,8 @@ public final class MemoryBudget {
      * Sets the result of a check of Redis's memory.
      *
      * @param leftBytes bytes until Redis is nearly full; {@link Long#MAX_VALUE} if there is no limit
-     * @param provisionalMax most bytes of a stripe's provisional events; below {@link Long#MAX_VALUE} if they must
-     *     become final early, because nothing else can be trimmed
+     * @param provisionalMax the maximum number of bytes of a stripe's provisional events; below {@link Long#MAX_VALUE}
+     *     if they must become final early, because nothing else can be trimmed
      */
     public void setRedisRoom(long leftBytes, long provisionalMax) {
         redisLeft = room(leftBytes);

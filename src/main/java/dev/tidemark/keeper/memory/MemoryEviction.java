@@ -54,7 +54,7 @@ public final class MemoryEviction {
     private long crowdedNotBeforeNs;
     /** True if an append was refused since the last tick. */
     private boolean refused;
-    /** Most bytes that the provisional events of a stripe may take now. */
+    /** Maximum number of bytes that the provisional events of a stripe may take now. */
     private long provisionalBytesMax = Long.MAX_VALUE;
 
     public MemoryEviction(MemoryBudget budget, Clock clock) {
@@ -140,7 +140,8 @@ public final class MemoryEviction {
     }
 
     /**
-     * Most bytes that the provisional events of a stripe may take. There is no such limit as long as neither memory nor Redis is short.
+     * Maximum number of bytes that the provisional events of a stripe may take. There is no such limit as long as
+     * neither memory nor Redis is short.
      */
     public long provisionalBytesMax() {
         return provisionalBytesMax;

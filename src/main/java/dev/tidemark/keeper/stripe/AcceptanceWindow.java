@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AcceptanceWindow {
     private static final int SEQUENCES = 1 << EventId.SEQUENCE_BITS;
-    /** Most refused lines that a problem names. */
+    /** Maximum number of refused lines that a problem names. */
     private static final int LINES_MAX = 100;
 
     private final int node;

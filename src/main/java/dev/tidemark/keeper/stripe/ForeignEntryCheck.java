@@ -168,7 +168,10 @@ public final class ForeignEntryCheck {
         private static final long LOOK_NS = 100_000_000;
 
         private static final int STRIPES_A_LOOK = 5;
-        /** Most batches of checks that are made up after a pause, so that Redis can serve other requests too. */
+        /**
+         * Maximum number of batches of checks that are made up after a pause, so that Redis can serve other requests
+         * too.
+         */
         private static final long LOOKS_MAX = 5;
         /** Shortest time between the starts of two rounds. */
         private static final long ROUND_NS_MIN = 2_000_000_000;

@@ -7,8 +7,9 @@ import dev.tidemark.event.id.StripeId;
 
 /**
  * An unexpected failure of a stripe's keeper: a defect, or an entry that the keeper can't handle. The keeper's state
- * isn't trusted after that, so a new keeper takes over, fences, and reads again what is stored. If the new one fails
- * too, the pauses between tries grow. So an entry that breaks every keeper doesn't keep the event loop busy.
+ * isn't trusted after that, so a new keeper takes over, fences the stripe so that Redis refuses the old keeper's late
+ * appends, and reads again what is stored. If the new one fails too, the pauses between tries grow. So an entry that
+ * breaks every keeper doesn't keep the event loop busy.
  *
  * @param count consecutive failures, each within {@link #CALM_NS} of the one before; 0 for none
  * @param atNs time of the failure, monotonic

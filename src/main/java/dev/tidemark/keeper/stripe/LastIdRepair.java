@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Verifies that a key belongs to this stripe, and starts the {@link Mint}, the generator of ids, above every id that
  * the key holds or held. An id that is too far ahead to be Tidemark's was written by another program, and Redis would
- * refuse everything below it. Such entries are moved to quarantine, and the key's last id is reset. On the keeper's
- * event loop.
+ * refuse everything below it. Such entries are moved to quarantine, and the key's last id is reset. The new last id is
+ * a <i>fence</i>: an id of a reserved form, which stands for no entry. On the keeper's event loop.
  */
 final class LastIdRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LastIdRepair.class);
@@ -26,7 +26,7 @@ final class LastIdRepair {
      */
     private static final long AHEAD_MS = 10_000;
     /**
-     * Most time by which one of Tidemark's entries can be ahead of the expected time. A data directory may be older
+     * Maximum time by which one of Tidemark's entries can be ahead of the expected time. A data directory may be older
      * than Redis, but not by that much.
      */
     private static final long OURS_AHEAD_MS_MAX = 86_400_000;

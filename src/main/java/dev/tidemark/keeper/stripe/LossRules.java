@@ -365,14 +365,14 @@ final class LossRules {
             lastEntry = event.entry();
         }
         // Search two ranges. With a window, earlier arrivals may be folded later, so some ordinals below the archive's
-        // highest one are still `open`, and must be in Redis. The second range lies above the archive's highest
+        // highest one are still unarchived, and must be in Redis. The second range lies above the archive's highest
         // ordinal.
         long belowArchived = archived.unarchivedOrdinals().stream()
                 .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
                 .reduce(0, Math::max);
         long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal() + 1);
-        // A missing event with an open ordinal may have had any id up to the fence. A missing event above the archive's
-        // ordinals arrived before the newest entry, so its id lies below that entry.
+        // A missing event with such an unarchived ordinal may have had any id up to the fence. A missing event above
+        // the archive's ordinals arrived before the newest entry, so its id lies below that entry.
         Position through = belowArchived > 0
                 ? loaded.lastId()
                 : when(aboveArchived > 0, Position.max(archived.watermark(), EventId.lastBelow(lastEntry)));

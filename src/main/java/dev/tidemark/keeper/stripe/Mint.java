@@ -6,23 +6,35 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 
 /**
- * Generates the ids of one stripe, strictly rising. An id is a millisecond, a fixed node and a sequence. A full
- * sequence carries into the millisecond, never into the node. So a burst borrows from the next millisecond, and a clock
- * that steps back neither stops the mint nor makes an id repeat. Owned by the stripe's keeper.
+ * Generates the ids of one stripe, strictly rising. Owned by the stripe's keeper.
+ *
+ * <p>An id has three fields: a millisecond, a <i>node number</i> of 10 bits, and a <i>sequence</i> of 12 bits. The node
+ * number is no server. It is the index of the stripe, or of the member in a spread stream, and keeps their ids apart.
+ * The sequence counts the ids within a millisecond. {@link Position#seq} holds both: {@code node * 4096 + sequence}.
+ *
+ * <p>If a millisecond's sequences are used up, the mint continues in the next millisecond. So a burst borrows from the
+ * future, and a clock that steps back neither stops the mint nor makes an id repeat.
+ *
+ * <p>The mint also makes the positions for <i>fences</i>. After a kill or a lost connection, old appends may still be
+ * on their way to Redis. So the keeper raises the last id of the stripe's Redis key to such a position, without adding
+ * an entry. Redis then refuses every entry at or below it.
  */
 public final class Mint {
     private static final int SEQUENCES = 1 << EventId.SEQUENCE_BITS;
     /**
-     * The last sequence of a millisecond is reserved for fences. So a key's last id shows whether it comes from a
-     * fence, or from an entry that is gone.
+     * The last sequence of a millisecond, 4095, which only fences get. Suppose that a Redis key's last id lies above
+     * its newest entry. With this sequence, the id comes from a fence. With another, it stands for an entry that is
+     * gone. The value also serves as the bit mask of the sequence.
      */
     private static final int FENCE = SEQUENCES - 1;
 
+    /** The node number in all ids of this mint. */
     private final int node;
 
     /**
-     * The millisecond and the sequence of the last id. The sequence {@link #FENCE} means that the millisecond is used
-     * up, so that the next id lies in a later one.
+     * The <i>cell</i> is the pair from which the mint counts on: this millisecond, and {@link #cellSequence}. They are
+     * those of the last id. The sequence {@link #FENCE} means that the millisecond is used up, so that the next id lies
+     * in a later one.
      */
     private long cellMs = EventId.EPOCH_MS - 1;
 
@@ -48,7 +60,8 @@ public final class Mint {
     }
 
     /**
-     * A position above all assigned ids, at a time of at least {@code atLeastMs}. No entry ever has such a position.
+     * The position for an ordinary fence: above all assigned ids, at a time of at least {@code atLeastMs}. No entry
+     * ever has such a position. Later ids lie above it.
      */
     Position fence(long atLeastMs) {
         if (atLeastMs > cellMs) {
@@ -62,30 +75,39 @@ public final class Mint {
 
     /** True for a position that {@link #fence} made, in any stripe. */
     public static boolean isFence(Position position) {
+        // LOW_MASK covers node number and sequence. A larger value can't come from a mint.
         return position.seq() <= EventId.LOW_MASK && (position.seq() & FENCE) == FENCE;
     }
 
     /**
-     * A fence for a stripe that ends with a loss. Unlike an ordinary fence, it looks like the id of an entry that is
-     * gone, so Redis keeps evidence of the loss. Its sequence is a fingerprint of the loss's end.
+     * The position for the fence of a stripe whose newest events are lost. A fence overwrites the key's last id, which
+     * may be the only evidence of the loss. An ordinary fence would show the next opening that nothing is missing. So
+     * this one looks like the id of an entry that is gone.
      *
-     * <p>The next opening recognizes the fingerprint if the stream's record has that loss, and reports no further one.
-     * Without the record, or in an older version, it reports a loss up to this fence.
+     * <p>The next opening must not report the same loss as a second one, though. So the fence's sequence is a
+     * <i>fingerprint</i>, a hash of the loss's end. If the stream's record has a loss with that fingerprint, the
+     * opening reports only that loss. Without the record, or in an older version, it reports a loss up to this fence.
+     *
+     * @param through the end of the loss
      */
     Position fenceAfterLoss(long atLeastMs, Position through) {
         last = new Position(fence(Math.max(atLeastMs, last.ms() + 1)).ms(), sequenceAfterLoss(through));
         return last;
     }
 
-    /** True if a key's last id is explained by this loss, and so indicates no further one. */
+    /**
+     * True if this loss explains {@code position}, the last id of a Redis key, so that the id indicates no further
+     * loss. Either the id doesn't lie beyond the loss, or it has the loss's fingerprint.
+     */
     public static boolean isFenceOf(StoredLoss loss, Position position) {
         return !position.isAfter(loss.through()) || position.seq() == sequenceAfterLoss(loss.through());
     }
 
-    /** The sequence that identifies a loss by its end. It belongs to the highest node number, which no stripe has. */
+    /** The fingerprint of a loss that ends at {@code through}, as a value for {@link Position#seq}. */
     private static long sequenceAfterLoss(Position through) {
-        // LOW_MASK has all bits of node number and sequence set. Subtract 2 and a hash of the end: the result keeps the
-        // highest node number, and never has the sequence of an ordinary fence.
+        // LOW_MASK is node number 1023, which no stripe has, with sequence 4095. The hash is 0 to 4092. Subtracting it
+        // and 2 more gives a sequence from 4093 down to 1. So the node number stays 1023, and the sequence is never
+        // that of an ordinary fence.
         return EventId.LOW_MASK - 2 - Math.floorMod(through.ms() + through.seq(), FENCE - 2);
     }
 
@@ -95,7 +117,10 @@ public final class Mint {
         return last;
     }
 
-    /** A time that the next {@code count} ids don't reach if they begin at {@code clockMs}. */
+    /**
+     * A time that the next {@code count} ids don't reach if they begin at {@code clockMs}. The id reservation must
+     * reach up to there before they are assigned.
+     */
     public long endMs(long clockMs, int count) {
         // A millisecond has FENCE ids. Add one millisecond for the started one, and one for the exclusive bound.
         return Math.max(clockMs, cellMs) + count / FENCE + 2;

@@ -10,7 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts that a {@link StripeOpening} has gathered before the fence. {@link LossRules} decides from them.
+ * The facts that a {@link StripeOpening} has gathered before the fence. {@link LossRules} decides from them. The fence
+ * raises the last id of the stripe's Redis key, so that Redis refuses late appends. That overwrites the old last id,
+ * which may be evidence of a loss.
  *
  * @param recorded the stripe's last loss in the stream's record; null if there is none
  */

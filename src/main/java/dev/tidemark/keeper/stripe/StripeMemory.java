@@ -41,7 +41,9 @@ import org.slf4j.LoggerFactory;
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
 
-    /** Most bytes that {@link #cacheOlder} takes from one read, because copying them blocks the event loop. */
+    /**
+     * Maximum number of bytes that {@link #cacheOlder} takes from one read, because copying them blocks the event loop.
+     */
     private static final long REMEMBERED_BYTES_MAX = 8 << 20;
 
     private final StripeContext context;

@@ -49,8 +49,8 @@ import org.slf4j.LoggerFactory;
 public final class StripeOpening {
     private static final Logger LOG = LoggerFactory.getLogger(StripeOpening.class);
     /**
-     * Most events that are loaded. If memory adapts to the readers ({@link TailDepth#followsReaders}), fewer folded
-     * ones are enough.
+     * Maximum number of events that are loaded. If memory adapts to the readers ({@link TailDepth#followsReaders}),
+     * fewer folded ones are enough.
      */
     private static final int NEWEST_EVENTS = 1_000;
 

@@ -18,7 +18,7 @@ final class TailDepth {
 
     private final StripeContext context;
 
-    /** The most events that a read asked for in the previous period. */
+    /** The largest number of events that a read asked for in the previous period. */
     private int earlier;
 
     private long sinceNs;
@@ -65,7 +65,7 @@ final class TailDepth {
         return kept <= context.stream.settings().tailCapacity() ? (int) kept : 0;
     }
 
-    /** The most events that a read has asked for, in this period or the previous one. */
+    /** The largest number of events that a read has asked for, in this period or the previous one. */
     private int read() {
         return Math.max(earlier, context.published.readDepth);
     }

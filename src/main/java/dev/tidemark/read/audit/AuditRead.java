@@ -40,7 +40,7 @@ public final class AuditRead {
     private final Clock clock;
     private final int pagesMax;
 
-    /** @param pagesMax most pages of entries above W in one stripe; with more, the audit fails */
+    /** @param pagesMax the maximum number of pages of entries above W in one stripe; with more, the audit fails */
     public AuditRead(StreamSource source, EventLoop loop, Clock clock, int pagesMax) {
         this.source = source;
         this.loop = loop;

@@ -33,7 +33,7 @@ public final class Audits {
     /** Entries that audits read from Redis in a second, on average. Reading an entry costs about as much as appending it. */
     static final int ENTRIES_PER_SECOND = 5_000;
 
-    /** Most unused time that audits may save up, so that small ones need no pause between them. */
+    /** Maximum unused time that audits may save up, so that small ones need no pause between them. */
     private static final long SAVED_NS = 1_000_000_000;
 
     /** Longest pause, so that the health report never shows a much older result. */

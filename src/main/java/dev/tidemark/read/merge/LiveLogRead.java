@@ -29,7 +29,7 @@ import java.util.List;
  */
 final class LiveLogRead {
     private static final long UNKNOWN = -1;
-    /** Most entries that one call to the live log asks for: at first, and after the number has grown. */
+    /** Maximum number of entries that one call to the live log asks for: at first, and after the number has grown. */
     private static final int PAGE_FIRST = 16;
 
     private static final int PAGE_MAX = 128;
@@ -54,8 +54,8 @@ final class LiveLogRead {
     private Position at = Position.ZERO;
 
     /**
-     * Most entries of the next call. A call can't be limited by bytes, so its count also depends on the size of the
-     * last events.
+     * Maximum number of entries of the next call. A call can't be limited by bytes, so its count also depends on the
+     * size of the last events.
      */
     private int countMax = PAGE_FIRST;
 

@@ -140,7 +140,7 @@ public final class MergedTail {
             return choice;
         }
         Position dropped = Position.ZERO;
-        // Drop the oldest events one by one, but keep one event more than fits. The last step, TailRead.fitted, then
+        // Drop the oldest events one by one, but keep one event more than fits. The last step, TailRead.toAnswer, then
         // has to cut the tail, and so marks it incomplete.
         for (Slice slice : merged(held)) {
             for (int i = slice.from(); i < slice.to(); i++) {

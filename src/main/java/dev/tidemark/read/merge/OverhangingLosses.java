@@ -29,13 +29,14 @@ public final class OverhangingLosses implements PagedRead {
     public static final class Indexes {
         static final int STREAMS_MAX = 64;
 
-        /** Most index pages of all streams together, which keeps a shard's cache below 2 MiB. */
+        /** Maximum number of index pages of all streams together, which keeps a shard's cache below 2 MiB. */
         static final int PAGES_MAX = 10_000;
 
         /**
          * Identifies a cached index.
          *
-         * @param version changes when lost files are folded again, which may put new records among old events
+         * @param version changes when the events of lost archive files are folded again from Redis. Those that aren't
+         *     found are recorded as losses, so new records may then lie among old events
          */
         record Key(StreamId stream, long version) {}
 

@@ -14,7 +14,7 @@ final class PageBuilder {
     private long bytesRoom;
 
     /**
-     * @param eventsMax most events of the page
+     * @param eventsMax the maximum number of events of the page
      * @param bytesMax the page is full after the event that reaches this many bytes of JSON
      */
     PageBuilder(int eventsMax, long bytesMax) {

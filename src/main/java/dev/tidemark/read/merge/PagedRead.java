@@ -11,7 +11,7 @@ public interface PagedRead {
      * can't be read. If the page already has events or gaps at that point, it is returned, and the next call fails. So
      * nothing that the cursor has passed is lost, and a failed call can be repeated.
      *
-     * @param eventsMax most events of the page
+     * @param eventsMax the maximum number of events of the page
      * @param bytesMax the page ends with the event that reaches this many bytes of JSON
      */
     Future<MergePage> next(int eventsMax, long bytesMax);

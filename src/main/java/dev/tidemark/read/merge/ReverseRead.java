@@ -20,7 +20,7 @@ import java.util.List;
  * where a page begins. Then a {@link MergeRead} reads upwards from there, and the result is reversed.
  */
 public final class ReverseRead implements PagedRead {
-    /** Most entries that one call to the live log asks for. */
+    /** Maximum number of entries that one call to the live log asks for. */
     private static final int LIVE_PAGE = 128;
 
     private final StreamSource source;

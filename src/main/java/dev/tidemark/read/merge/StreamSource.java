@@ -238,7 +238,8 @@ public class StreamSource {
     }
 
     /**
-     * The position up to which the archive is read: the watermark W, or a lower one while lost files are folded again.
+     * The position up to which the archive is read: the watermark W, or a lower one after the archive's newest files
+     * were lost. W stays then, while the fold searches memory and Redis for their events.
      */
     public Position watermark() {
         return archive.readableThrough();

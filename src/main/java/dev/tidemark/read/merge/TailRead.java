@@ -18,8 +18,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is read downwards from
- * live log and archive. Stateless.
+ * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is
+ * read downwards from live log and archive. Stateless.
+ *
+ * <p>Memory has all events above its <i>floor</i>. Older ones come from a <i>falling</i> read, which goes from new to
+ * old. Events above the frontier are <i>provisional</i>, because a late event may still be sorted before them; the
+ * sealed view leaves them out. A cursor after provisional events has an <i>arrival floor</i> for each stripe: the entry
+ * id up to which the reader has everything that arrived.
  */
 public final class TailRead {
     /** Size of the pages that are read from live log and archive. Memory is reserved for each. */
@@ -33,6 +38,7 @@ public final class TailRead {
      * @param settled the newest final events: as many as are wanted, or all above the floor
      * @param provisional the events above the frontier, each in a slice of its own; empty in the sealed view
      * @param end the position of a reader that has all of them
+     * @param floor the position above which memory has all events
      */
     record InMemory(List<Slice> settled, List<Slice> provisional, ReaderPosition end, Position floor) {}
 
@@ -93,10 +99,11 @@ public final class TailRead {
         int held = Slice.count(events);
         source.countRead(Origin.MEMORY, held);
         int missing = n - held;
-        // With several stripes, one stripe's memory may begin above the stream's frontier. The code below reads older
-        // events only up to the frontier, and provisional ones come only from above the floor. So events between the
-        // two would be left out, and the tail is incomplete. That doesn't matter if memory had enough events, or if the
-        // tail has no arrival floors, as in the sealed view.
+        // `joins` is true if the events from memory adjoin the older ones that are read below. With several stripes,
+        // one stripe's memory may begin above the stream's frontier. The code below reads older events only up to the
+        // frontier, and provisional ones come only from above the floor. For example, with the frontier at 100 and the
+        // floor at 120, neither source supplies the events between the two, and the tail is incomplete. That doesn't
+        // matter if memory had enough events, or if the tail has no arrival floors, as in the sealed view.
         boolean joins = missing == 0
                 || !inMemory.floor.isAfter(inMemory.end.through())
                 || inMemory.end.floors().isEmpty();
@@ -105,6 +112,8 @@ public final class TailRead {
             return Future.succeededFuture(
                     toAnswer(source, events, whole && hasNoGap(source, snapshot, events, n), cursor, bytesMax));
         }
+        // The exclusive upper bound of the older events: just above memory's floor, or above the frontier if that is
+        // lower.
         Position before = Position.min(inMemory.floor, inMemory.end.through()).next();
         return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
                 .map(deep -> toAnswer(
@@ -115,7 +124,10 @@ public final class TailRead {
                         bytesMax));
     }
 
-    /** Adds the events below memory: from the live log if that shortcut applies, and otherwise by a falling read. */
+    /**
+     * Adds the events below memory. Tries a shortcut first, which reads them from the live log alone. The shortcut
+     * returns nothing unless the live log certainly has them. A falling read over all sources follows then.
+     */
     private static Future<WithOlder> below(
             StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         return source.liveTail(before.previous(), wanted).compose(older -> {

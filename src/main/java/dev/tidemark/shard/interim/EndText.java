@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record EndText(StreamRecord record, boolean isIdle, Position copied, StreamEnd end) {
 
-    /** Most bytes of all requests of producers. More would make each upload expensive. */
+    /** Maximum number of bytes of all requests of producers. More would make each upload expensive. */
     static final int REQUESTS_BYTES_MAX = 256 << 10;
 
     /** @param number rises with each text of an owner */

@@ -42,7 +42,7 @@ public final class EndWriter {
 
     private static final Logger LOG = LoggerFactory.getLogger(EndWriter.class);
 
-    /** Most ends that are written concurrently, apart from those that a caller waits for. */
+    /** Maximum number of ends that are written concurrently, apart from those that a caller waits for. */
     private static final int AT_ONCE = 16;
 
     /** Time after which a creation or a deletion in progress is assumed to have ended. */

@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * as after any kill. Any thread.
  *
  * <p>A stream's <i>end</i> is the summary of its archive that the previous owner has stored in Redis. A <i>key</i> is a
- * stripe's Redis key.
+ * stripe's Redis key. A <i>fence</i> raises the last id of a stripe's Redis key without adding an entry, so that Redis
+ * refuses late appends. An ordinary fence has a reserved form. After a loss, the fence looks like the id of an entry
+ * that is gone instead, and so marks the loss.
  */
 public final class Interim implements ArchivedState, RecordStore {
 

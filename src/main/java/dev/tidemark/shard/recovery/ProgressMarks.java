@@ -29,7 +29,7 @@ public final class ProgressMarks {
     public static final long BEAT_MS = 2_000;
 
     /**
-     * Least time between two rewrites of the reservation file. A busy server reserves ids more often, and so needs no
+     * Minimum time between two rewrites of the reservation file. A busy server reserves ids more often, and so needs no
      * extra writes.
      */
     private static final long REWRITE_MS = 4_000;

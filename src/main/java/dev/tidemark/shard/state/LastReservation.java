@@ -17,8 +17,8 @@ import io.vertx.core.json.JsonObject;
  */
 record LastReservation(Additions additions, String run, long redisMs) {
     /**
-     * Most time by which Redis's clock is trusted to be ahead of this machine's. A shard's ids continue at the end of
-     * its gap, so a wrong clock would push them ahead.
+     * Maximum time by which Redis's clock is trusted to be ahead of this machine's. A shard's ids continue at the end
+     * of its gap, so a wrong clock would push them ahead.
      */
     private static final long REDIS_LEAD_MS_MAX = 60_000;
 
@@ -29,7 +29,7 @@ record LastReservation(Additions additions, String run, long redisMs) {
      * @param number see {@link ReservationCopy#number}
      * @param isCopied true if the owner has stored copies, so the cluster has their format
      * @param isUnchecked true if Redis may have lost events before this write, and not all stripes have checked that
-     * @param replicas the most replicas that the owner has seen on {@code run}
+     * @param replicas the highest number of replicas that the owner has seen on {@code run}
      */
     record Additions(long number, boolean isCopied, boolean isUnchecked, int replicas, String run) {
         /** Parses the fields. A damaged text yields defaults, because the start reports it elsewhere. */

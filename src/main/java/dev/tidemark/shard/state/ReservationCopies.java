@@ -61,7 +61,7 @@ final class ReservationCopies implements Replicas.Witness {
     private static final long FENCES_MS = 500;
 
     /**
-     * Most time by which the limit's steps shrink for a clock that is ahead. A node whose clock is a second further
+     * Maximum time by which the limit's steps shrink for a clock that is ahead. A node whose clock is a second further
      * ahead gives up its shards.
      */
     private static final long CLOCK_LEAD_MS_MAX = 4_000;

@@ -74,7 +74,7 @@ public final class TakeOver {
     /** Longest wait for the claim in the tier, if an interim owner could serve. */
     private static final long TIER_PATIENCE_MS = 1_000;
 
-    /** Most streams whose archives are fetched while clients wait, if an interim owner could serve. */
+    /** Maximum number of streams whose archives are fetched while clients wait, if an interim owner could serve. */
     private static final int FETCHED_MAX = 100;
 
     /** Number of idle streams that take as long to fetch as one stream that may have a folder. */

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The storage of an interim owner, which knows only the <i>end</i> of each archive, a summary that the previous owner
  * has stored in Redis. It folds, uploads and trims nothing, and can save nothing at a stop. If Redis has lost events,
- * the fence of their stripe shows that to the next owner.
+ * their stripe's reconnect sets the Redis key's last id to one that looks like an entry that is gone. This <i>fence</i>
+ * shows the loss to the next owner.
  */
 public final class InterimStorage implements Storage {
     /** Longest wait for Redis in a hand-over. Clients wait meanwhile. */

@@ -148,8 +148,9 @@ public final class LastFold {
 
     /** True if Redis has more than the archive, or shows a loss. The opening of the stream finds out which. */
     private boolean differs(LiveStream stream, LiveLogState live) {
-        // A last id above the watermark is an unfolded event, or a fence. One below it means that Redis has gone back,
-        // which matters unless the last stop was clean and had folded everything.
+        // A last id above the watermark is an unfolded event, or a fence, which raises that id without an entry. One
+        // below it means that Redis has gone back, which matters unless the last stop was clean and had folded
+        // everything.
         int order = live.lastGenerated().compareTo(store.archive(stream.id()).watermark());
         return order > 0 || (order < 0 && !ids.ids.isAllFolded());
     }

@@ -57,8 +57,9 @@ final class RegistryResync {
     }
 
     /**
-     * Writes a new reservation, unless a stripe has lost its connection and isn't fenced yet. Such a stripe recreates
-     * its lost key before its fence, and only the fence shows the loss then.
+     * Writes a new reservation, unless a stripe has lost its connection and isn't fenced yet. A reconnecting stripe
+     * first recreates its lost Redis key, and then fences it: it raises the key's last id, in a form that shows the
+     * loss. Between the two steps, only the missing reservation would show the loss to a next owner.
      */
     private void reserveAnew() {
         if (streams.get().view().stream().noneMatch(KeeperStream::isCutOff)) {

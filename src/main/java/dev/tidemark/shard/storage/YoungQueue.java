@@ -61,8 +61,8 @@ final class YoungQueue {
 
     private static final int ROUND_PART = 10;
     /**
-     * Most concurrent moves of streams to their folders. Few, because the many similar streams of a shard fill at the
-     * same time, and folds must continue.
+     * Maximum number of concurrent moves of streams to their folders. Few, because the many similar streams of a shard
+     * fill at the same time, and folds must continue.
      */
     private static final int MOVES_AT_ONCE = 2;
 

@@ -176,8 +176,7 @@ public final class Backup {
     }
 
     /**
-     * Takes the current journal of one of the server's {@link #streams}. Other journals of that name are marked as
-     * deleted.
+     * Takes the current journal of one of the server's streams. Other journals of that name are marked as deleted.
      *
      * @param name name of a journal of groups or of checkpoints; a stream's own name means its journal of groups
      * @param present null if the stream has none

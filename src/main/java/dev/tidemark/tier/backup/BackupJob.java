@@ -20,7 +20,8 @@ import java.util.Set;
  * one thread.
  *
  * <p>A <i>hole</i> is a range of events that the server had removed before a run could copy them. A {@link Part} is a
- * stream, a journal, or one member of these.
+ * stream, a journal, or one member of these. The <i>members</i> of a spread stream are copied one after another. Their
+ * <i>cut</i> is the position up to which the backup has all of them.
  */
 public final class BackupJob {
     /** Receives the run's progress and findings. */
@@ -71,6 +72,7 @@ public final class BackupJob {
      * @throws BackupSource.Unreachable if a request gets no response
      */
     public void run(List<Listed> streams) throws IOException {
+        // The streams that this run hasn't copied completely yet; at first, all of them.
         Set<StreamId> lacking =
                 new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
         Backup backup = Backup.open(store, listener::note);
@@ -121,9 +123,14 @@ public final class BackupJob {
     }
 
     /**
-     * Copies a stream and its journals. The stream is copied first, so that a diverged history is noticed before the
-     * backup's groups change. If the journals had new records, the stream is copied again, so that no group or
-     * checkpoint has passed an event that the backup lacks.
+     * Copies a stream and its journals. The order has two reasons.
+     *
+     * <p>The stream comes first, because its history may have <i>diverged</i>: the server's archive doesn't continue
+     * the backup's, for example after a restore from an older copy. The copy then fails before the backup's groups are
+     * overwritten with positions from the other history.
+     *
+     * <p>If the journals had new records, the stream is copied again. A group may meanwhile have passed events that the
+     * first copy lacks, and a restore must have those events.
      */
     private void backUp(Listed listed, Backup backup) throws IOException {
         StreamName name = listed.id().name();
@@ -196,10 +203,13 @@ public final class BackupJob {
      * Copies all events that are final now, and returns the id of the last one.
      *
      * <p>The record is fetched after the last byte of each segment, before the segment is stored. The record must not
-     * be older than the events, because a server looks for a finish only if the record allows one.
+     * be older than the events. A stream's record gets a flag before its finish event is stored, and a server looks for
+     * a finish only if the flag is set. With an older record, a restored stream would seem unfinished.
      */
     private Position copy(Part part, Backup backup) throws IOException {
         Position end = source.fold(part);
+        // `end` is the server's watermark after a fold. If the backup reaches further, the histories have diverged, and
+        // this throws.
         backup.checkEnd(part.id(), end);
         Backup.Step record = () -> backup.record(part.id(), source.record(part));
         long before = bytesStored;
@@ -221,6 +231,7 @@ public final class BackupJob {
         if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
             throw new IOException("member " + part.member() + " doesn't give its newest events");
         }
+        // If the backup still ends below the watermark, the run will warn that the stream has a gap.
         backup.endsAt(part.id(), end);
         return backup.through(part.id());
     }

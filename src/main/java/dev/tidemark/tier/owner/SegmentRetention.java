@@ -87,7 +87,7 @@ final class SegmentRetention {
     /**
      * Number of the oldest segments that exceed the stream's limits.
      *
-     * @param free most segments that may be removed
+     * @param free the maximum number of segments that may be removed
      */
     private int overLimits(TierUpload.Source stream, SegmentChain segments, int free) {
         StreamSettings settings = stream.settings();

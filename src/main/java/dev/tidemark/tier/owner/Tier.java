@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed.
  */
 public final class Tier {
-    /** Most bytes of packed blocks that are cached for readers. */
+    /** Maximum number of bytes of packed blocks that are cached for readers. */
     private static final long CACHE_BYTES_MAX = 64 << 20;
     /** The cache takes at most the heap divided by this. */
     private static final int CACHE_HEAP_SHARE = 16;
@@ -53,7 +53,7 @@ public final class Tier {
 
     /**
      * @param data the data directory
-     * @param servers most servers that share the heap
+     * @param servers the maximum number of servers that share the heap
      * @param sources supplies the streams of this server
      * @param moved gets each stream whose safe mark has moved
      */

@@ -55,10 +55,10 @@ public final class TierUpload {
     /** Bytes of local files from which a stream's upload counts as large. */
     private static final long LARGE_BYTES = 1 << 20;
 
-    /** Most small segments that wait for one check of the ownership. */
+    /** Maximum number of small segments that wait for one check of the ownership. */
     private static final int CONFIRMED_MAX = 512;
 
-    /** Most records that are compared in one round. */
+    /** Maximum number of records that are compared in one round. */
     private static final int ROUND_RECORDS = 128;
 
     /** Number of failed streams after which a round gives up, because the store seems to be unreachable. */

@@ -23,7 +23,7 @@ public final class Segment {
     /** Bytes at the end that are read first: nearly always the whole foot. */
     private static final int FOOT_GUESS = 64 << 10;
 
-    /** Most packed bytes of neighbouring blocks that one request fetches. */
+    /** Maximum number of packed bytes of neighbouring blocks that one request fetches. */
     private static final int FETCHED_BYTES = 2 << 20;
 
     private static final byte[] NOTHING = {};

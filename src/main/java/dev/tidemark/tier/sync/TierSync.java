@@ -73,7 +73,7 @@ public final class TierSync {
     /** Time for which retention waits for a tier that is unreachable and not required. */
     private static final long UNREACHABLE_NS = TimeUnit.HOURS.toNanos(1);
 
-    /** Most deleted streams that are removed before uploads run again. */
+    /** Maximum number of deleted streams that are removed before uploads run again. */
     private static final int ROUND_PURGES_MAX = 256;
 
     /** Pause between two tests of a store that lacks a needed request. */
@@ -194,7 +194,7 @@ public final class TierSync {
 
     /**
      * @param owner this server's claim; null if the first upload stores it
-     * @param shards most shards that share the heap
+     * @param shards the maximum number of shards that share the heap
      */
     public TierSync(
             Vertx vertx,
