@@ -571,7 +571,8 @@ public final class Node implements ShardMap {
         offer = null;
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
-        // A leaving node with no target or no time left gives up all shards at once. ensureFlushed() starts a shard's last
+        // A leaving node with no target or no time left gives up all shards at once. ensureFlushed() starts a shard's
+        // last
         // upload, and returns true in a later decision, once that has ended.
         // Otherwise move one shard, but only while no server starts or stops here or at the target, and all shards are
         // served.

@@ -5,10 +5,10 @@ import static dev.tidemark.archive.ArchiveContract.readAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.build.TestJvms;
 import java.io.BufferedReader;

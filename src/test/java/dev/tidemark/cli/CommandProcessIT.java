@@ -3,9 +3,9 @@ package dev.tidemark.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,10 +3,10 @@ package dev.tidemark.crash;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.OnDisk;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.load.ResumingFollower;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.access.Rights;
 import dev.tidemark.access.TokensFile;
 import dev.tidemark.client.NewEvent;
@@ -18,6 +17,7 @@ import dev.tidemark.support.SelfSigned;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.TestJvms;
 import dev.tidemark.support.client.DurableAt;
 import dev.tidemark.support.cluster.LocalCluster;

@@ -219,7 +219,8 @@ final class Compaction {
         some.forEach((row, recent) -> changes.add(rewriteOf(row, recent, excerpts)));
         // Write and fsync the changes now, ahead of the folds that wait.
         queue.writer().writeAhead(changes);
-        // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and the
+        // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and
+        // the
         // row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the
         // stream's newest header is still in an old file. In that case `copied` stays, and the next step tries these
         // streams again.

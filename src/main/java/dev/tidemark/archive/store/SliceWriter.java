@@ -1,7 +1,6 @@
 package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.format.ArchiveTotals;

@@ -765,7 +765,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         isSwapUnforced = true;
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
-            // adoptEnd() reads the end's fingerprint and the files' sizes again. The newest file needs that, because its
+            // adoptEnd() reads the end's fingerprint and the files' sizes again. The newest file needs that, because
+            // its
             // offsets have changed. So does an older file that may be long, because the next day has no file. The size
             // of a long file is read from the file itself, and the sweep may have shrunk it.
             if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {

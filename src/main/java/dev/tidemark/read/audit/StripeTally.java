@@ -125,7 +125,8 @@ final class StripeTally {
      * entry that vanished unread. Call this last.
      */
     void countRestAsLost() {
-        // markAccounted() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans many
+        // markAccounted() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans
+        // many
         // ordinals, but counts as one lost event. Its other ordinals count as void.
         for (OrdinalRange one : markAccounted(1, appended)) {
             lost += one.lostEvents();

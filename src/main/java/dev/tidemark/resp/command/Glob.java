@@ -14,7 +14,8 @@ final class Glob {
     boolean matches(String name) {
         int p = 0;
         int n = 0;
-        // For backtracking: the index of the last star, and the index in the name at which the rest of the pattern was last tried.
+        // For backtracking: the index of the last star, and the index in the name at which the rest of the pattern was
+        // last tried.
         int star = -1;
         int starName = 0;
         while (n < name.length()) {

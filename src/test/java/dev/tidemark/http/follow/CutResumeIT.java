@@ -3,7 +3,6 @@ package dev.tidemark.http.follow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.build.Nightly;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.Follow;
 import dev.tidemark.client.Subscription;
@@ -12,6 +11,7 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.FollowConnection;
 import dev.tidemark.support.load.Numbers;
