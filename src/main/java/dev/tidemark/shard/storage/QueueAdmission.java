@@ -97,10 +97,10 @@ final class QueueAdmission {
                         .onWorker(() -> files.beginPieces(
                                 queue, dependencies.opened().young().own())))
                 .onSuccess(written -> {
-                    LOG.info("small folds share one queue from now on (archive.young_bytes)");
                     begun.run();
                     queue.admit(true);
                     queue.beginPieces();
+                    LOG.info("small folds share one queue from now on (archive.young_bytes)");
                 });
     }
 }
