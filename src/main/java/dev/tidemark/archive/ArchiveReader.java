@@ -71,6 +71,11 @@ public interface ArchiveReader {
      */
     void open();
 
+    /** False while counts, sizes and gaps leave out a folder that {@link #open} has yet to load. Any thread, no I/O. */
+    default boolean isLoaded() {
+        return true;
+    }
+
     /** False if this process knows only the archive's end, as an interim owner does. */
     default boolean isHere() {
         return true;

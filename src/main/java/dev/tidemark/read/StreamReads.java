@@ -353,11 +353,13 @@ public final class StreamReads implements Reads, Audits.Port {
      */
     @Override
     public Future<Seam> seam(StreamName name) {
-        return readWithoutUse(
-                name,
-                source -> source.snapshot().isOpen() || source.stream().isIdleAndWhole()
-                        ? seams.read(source)
-                        : source.open().compose(opened -> seams.read(source)));
+        return readWithoutUse(name, source -> {
+            if (source.snapshot().isOpen()) {
+                return seams.read(source);
+            }
+            Future<?> known = source.stream().isIdleAndWhole() ? source.loadArchive() : source.open();
+            return known.compose(ready -> seams.read(source));
+        });
     }
 
     /** Opens a stream if possible, and returns its current positions. */

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.Seam;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Young streams stay whole while they rest, wake and move, and name the events that damage takes. */
@@ -167,6 +170,23 @@ class YoungScriptsTest {
             s.kill();
             s.startFromTier();
             assertEquals(events, s.read("s").events());
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SERVER", "SERVER_WITH_TIER"})
+    void theSeamOfAnIdleStreamCountsItsFolder(Plan.Kind kind) throws Exception {
+        play(kind, YOUNG + " tier.max_lag=6s", s -> {
+            List<String> events = archiveUntilMoved(s);
+            Position first = s.read("s").byId().firstKey();
+            s.awaitIdle("s");
+            s.stopAndStart();
+
+            Seam seam = s.call(backend -> backend.reads().seam(new StreamName("s")));
+
+            assertEquals(events.size(), seam.archivedEvents());
+            assertEquals(first, seam.earliest());
+            assertTrue(s.kept("s").isIdle());
         });
     }
 

@@ -229,6 +229,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
+    public boolean isLoaded() {
+        return ofFolder(ArchiveReader::isLoaded, true);
+    }
+
+    @Override
     public long events() {
         return dispatch(ArchiveReader::events, now -> {
             Base base = now.summary.base();

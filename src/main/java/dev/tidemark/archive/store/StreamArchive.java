@@ -226,6 +226,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
+    public boolean isLoaded() {
+        return opened;
+    }
+
+    @Override
     public void open() {
         if (!isUsed) {
             isUsed = true;
@@ -766,9 +771,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
             // adoptEnd() reads the end's fingerprint and the files' sizes again. The newest file needs that, because
-            // its
-            // offsets have changed. So does an older file that may be long, because the next day has no file. The size
-            // of a long file is read from the file itself, and the sweep may have shrunk it.
+            // its offsets have changed. So does an older file that may be long, because the next day has no file. The
+            // size of a long file is read from the file itself, and the sweep may have shrunk it.
             if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
                 adoptEnd(end);
             }

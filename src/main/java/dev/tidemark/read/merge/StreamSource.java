@@ -423,6 +423,16 @@ public class StreamSource {
         });
     }
 
+    /** Loads the archive's counts and sizes, without waking an idle stream. Costs I/O only if a folder isn't loaded. */
+    public Future<?> loadArchive() {
+        return archive.isLoaded()
+                ? Future.succeededFuture()
+                : onWorker(() -> {
+                    archive.open();
+                    return true;
+                });
+    }
+
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {
         return page(
                 archive.isRemote(after),

@@ -236,6 +236,11 @@ final class TieredArchive implements ArchiveReader {
     }
 
     @Override
+    public boolean isLoaded() {
+        return local.isLoaded();
+    }
+
+    @Override
     public void open() {
         local.open();
     }
