@@ -572,8 +572,7 @@ public final class Node implements ShardMap {
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
         // A leaving node with no target or no time left gives up all shards at once. ensureFlushed() starts a shard's
-        // last
-        // upload, and returns true in a later decision, once that has ended.
+        // last upload, and returns true in a later decision, once that has ended.
         // Otherwise move one shard, but only while no server starts or stops here or at the target, and all shards are
         // served.
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {

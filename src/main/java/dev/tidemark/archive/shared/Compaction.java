@@ -220,8 +220,7 @@ final class Compaction {
         // Write and fsync the changes now, ahead of the folds that wait.
         queue.writer().writeAhead(changes);
         // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and
-        // the
-        // row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the
+        // the row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the
         // stream's newest header is still in an old file. In that case `copied` stays, and the next step tries these
         // streams again.
         boolean isStepDone = some.keySet().stream().allMatch(row -> row.state().oldestEntry() > passEnd);

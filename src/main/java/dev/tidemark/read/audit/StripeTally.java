@@ -126,8 +126,7 @@ final class StripeTally {
      */
     void countRestAsLost() {
         // markAccounted() returns the runs of ordinals that nothing has accounted for. A loss of unknown size spans
-        // many
-        // ordinals, but counts as one lost event. Its other ordinals count as void.
+        // many ordinals, but counts as one lost event. Its other ordinals count as void.
         for (OrdinalRange one : markAccounted(1, appended)) {
             lost += one.lostEvents();
             voided += one.count() - one.lostEvents();
