@@ -7,6 +7,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.remote.ServedShard;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.FinalStop;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.Shard;
@@ -392,7 +393,7 @@ public final class LocalShards implements ShardHost {
     /** Returns the result of a start, or fails if the start makes no progress for a long time. */
     private Future<Void> unlessStuck(Deployed shard, Future<Void> start) {
         long before = shard.server.progress();
-        return start.timeout(STUCK_MS, TimeUnit.MILLISECONDS).recover(failure -> {
+        return VertxContexts.timeout(start, STUCK_MS).recover(failure -> {
             if (start.isComplete()) {
                 return start;
             }

@@ -7,7 +7,9 @@ import io.vertx.core.Handler;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
+import io.vertx.core.internal.FutureInternal;
 import io.vertx.core.internal.VertxInternal;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -40,6 +42,21 @@ public final class VertxContexts {
     /** A promise whose callbacks run on the context. Those of {@link Promise#promise()} run on the thread that completes it. */
     public static <T> Promise<T> promise(Context context) {
         return ((ContextInternal) context).promise();
+    }
+
+    /**
+     * Limits the time of a future that may have no context. For such a future, {@link Future#timeout} takes a global
+     * thread of Netty, and the callbacks run there. This method uses the caller's event loop instead.
+     */
+    public static <T> Future<T> timeout(Future<T> future, long ms) {
+        Context caller = Vertx.currentContext();
+        boolean hasContext = future instanceof FutureInternal<T> internal && internal.context() != null;
+        if (future.isComplete() || hasContext || caller == null) {
+            return future.timeout(ms, TimeUnit.MILLISECONDS);
+        }
+        Promise<T> here = promise(caller);
+        future.onComplete(here);
+        return here.future().timeout(ms, TimeUnit.MILLISECONDS);
     }
 
     /** A succeeded future without a result, whose callbacks run on the context. */

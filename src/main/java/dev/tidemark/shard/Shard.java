@@ -77,7 +77,6 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -782,7 +781,7 @@ public final class Shard {
 
         @Override
         public Future<Void> within(long ms, Future<Void> step) {
-            return step.timeout(ms, TimeUnit.MILLISECONDS);
+            return VertxContexts.timeout(step, ms);
         }
     }
 }

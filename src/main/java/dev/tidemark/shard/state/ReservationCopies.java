@@ -9,6 +9,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ReservationCopy;
@@ -371,7 +372,7 @@ final class ReservationCopies implements Replicas.Witness {
         Future<?> copied = Future.failedFuture("no response yet");
         if (lastCopy.isComplete()) {
             lastCopy = copy(Objects.requireNonNull(term.get()), written, 0, highMs);
-            copied = lastCopy.timeout(PATIENCE_MS, TimeUnit.MILLISECONDS);
+            copied = VertxContexts.timeout(lastCopy, PATIENCE_MS);
         }
         return copied.transform(ended -> {
             // A shard that was serving before copies began doesn't wait for its first one.

@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.runtime.StartSteps;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.interim.EndTable;
@@ -45,7 +46,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -524,9 +524,8 @@ public final class TakeOver {
             // Serve as an interim owner if fetching would take long: there are many streams, or the tier doesn't accept
             // the claim soon.
             boolean isLarge = known.result().size() + ends.result().size() / IDLE_PER_FOLDER > FETCHED_MAX;
-            Future<?> soon = isLarge
-                    ? Future.failedFuture("too many streams")
-                    : claim.timeout(TIER_PATIENCE_MS, TimeUnit.MILLISECONDS);
+            Future<?> soon =
+                    isLarge ? Future.failedFuture("too many streams") : VertxContexts.timeout(claim, TIER_PATIENCE_MS);
             // A claim in time means a normal start. Otherwise become an interim owner, unless the shard has left this
             // Redis.
             return soon.map(false)

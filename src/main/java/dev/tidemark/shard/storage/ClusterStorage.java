@@ -12,6 +12,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.TierRules;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.BackgroundWork;
 import dev.tidemark.shard.interim.EndWriter;
 import dev.tidemark.shard.interim.JournalHolds;
@@ -22,7 +23,6 @@ import dev.tidemark.tier.sync.TierStop;
 import io.vertx.core.Future;
 import java.util.Collection;
 import java.util.Iterator;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -206,7 +206,7 @@ public final class ClusterStorage extends TieredStorage {
                 // No interim owner may follow the marker of a clean stop: it would accept events before its claim
                 // invalidates the marker.
                 .compose(folded -> stopsInOrder && stop.hasCopied()
-                        ? ends.withdraw().timeout(CONFIRM_MS, TimeUnit.MILLISECONDS)
+                        ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS)
                         : Future.<Void>succeededFuture())
                 .onFailure(failure -> stopsInOrder = false);
     }

@@ -14,6 +14,7 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.RetentionVerticle;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.TierWait;
 import dev.tidemark.shard.interim.Interim;
@@ -26,7 +27,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -159,7 +159,7 @@ public final class InterimStorage implements Storage {
 
     @Override
     public Future<Void> beforeHandOver() {
-        return registryResync.ifRedisHasChanged().timeout(HAND_OVER_MS, TimeUnit.MILLISECONDS);
+        return VertxContexts.timeout(registryResync.ifRedisHasChanged(), HAND_OVER_MS);
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.shard.ShardIds;
 import dev.tidemark.shard.state.OpenedState;
 import dev.tidemark.stream.FoldStatus;
@@ -21,7 +22,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -104,7 +104,7 @@ public final class LastFold {
     }
 
     private Future<Boolean> outcome(Future<?> folds, long timeoutMs) {
-        return folds.timeout(timeoutMs, TimeUnit.MILLISECONDS)
+        return VertxContexts.timeout(folds, timeoutMs)
                 .map(folded -> mayStopInOrder(streams))
                 .otherwise(failure -> {
                     if (failure instanceof TimeoutException) {

@@ -13,6 +13,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
@@ -478,7 +479,7 @@ public final class TierSync {
     }
 
     private static Future<Void> briefly(Future<?> upload) {
-        return upload.timeout(RECORD_MS, TimeUnit.MILLISECONDS).<Void>mapEmpty().otherwiseEmpty();
+        return VertxContexts.timeout(upload, RECORD_MS).<Void>mapEmpty().otherwiseEmpty();
     }
 
     /** True if the tier has nothing of the shared queue's removed files. */
