@@ -487,6 +487,13 @@ class PackageRulesTest {
                             .matches(".*[.]archive[.]shared[.]Row[.](change|dueMs).*")));
 
     private static ArchRule onlyCalledBy(String callers, Class<?> owner, String methods) {
+        for (String name : methods.split("[|]", -1)) {
+            if (java.util.Arrays.stream(owner.getDeclaredMethods())
+                    .noneMatch(method -> method.getName().equals(name))) {
+                throw new IllegalArgumentException(
+                        owner + " has no method " + name + ", so the rule would check nothing");
+            }
+        }
         return noClasses()
                 .that()
                 .haveNameNotMatching("dev[.]tidemark[.](" + callers + ")")
@@ -507,7 +514,7 @@ class PackageRulesTest {
 
     @ArchTest
     static final ArchRule ONLY_THE_OWNER_NOTES_A_FINISH =
-            onlyCalledBy("keeper[.](stripe[.]StripeKeeper|IdleStreams)", StreamLife.class, "finished");
+            onlyCalledBy("keeper[.](stripe[.]StripeKeeper|IdleStreams)", StreamLife.class, "setFinish");
 
     @ArchTest
     static final ArchRule ONE_STEP_HIDES_ERASED_EVENTS =

@@ -52,7 +52,7 @@ final class StillInRedis {
         return replace(
                 Streams.class,
                 streams,
-                (method, arguments) -> Set.of("find", "look").contains(method) && !exists((StreamName) arguments[0])
+                (method, arguments) -> Set.of("find", "lookUp").contains(method) && !exists((StreamName) arguments[0])
                         ? Future.succeededFuture()
                         : null);
     }

@@ -17,15 +17,15 @@ class HandOverTest {
             flush   | foldOpenStreams     | true  | repairRegistry foldOpenStreams upload
             flush   | upload              | false | repairRegistry foldOpenStreams upload
             flush   | repairRegistry      | true  | repairRegistry foldOpenStreams upload
-            release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
-            release | leaveNote           | true  | stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | writeStopToRedis           | true  | stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
             release | hasUnstoredLoss        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
-            release | stopKeepersIfQuiet  | true  | stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
-            release | hasUrgent           | true  | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
-            release | hasUrgent upload hasUrgent | false | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads leaveNote closeLiveLog
+            release | stopKeepersIfQuiet  | true  | stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | hasEventsOnlyHere           | true  | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | hasEventsOnlyHere upload hasEventsOnlyHere | false | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
             abandon | -                   | true  | ''
-            abandon | isUndone            | true  | endWindows foldOpenStreams upload leaveMark
-            abandon | isUndone upload     | false | endWindows foldOpenStreams upload
+            abandon | redisLostClaim            | true  | endWindows foldOpenStreams upload writeStopToTier
+            abandon | redisLostClaim upload     | false | endWindows foldOpenStreams upload
             """)
     void stepsComeInOrder(String call, String troubles, boolean succeeds, String expected) {
         List<String> steps = new ArrayList<>();
@@ -45,7 +45,7 @@ class HandOverTest {
                     String name = method.getName();
                     boolean troubled = troubles.remove(name);
                     return switch (name) {
-                        case "isUndone", "hasUrgent", "hasUnstoredLoss" -> troubled;
+                        case "redisLostClaim", "hasEventsOnlyHere", "hasUnstoredLoss" -> troubled;
                         case "directory" -> "data";
                         case "within" -> arguments[1];
                         case "stopKeepersIfQuiet" -> {

@@ -1,5 +1,6 @@
 package dev.tidemark.simulation;
 
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
@@ -119,6 +120,23 @@ class RestartScriptsTest {
                 s.assertWhole(stream, "1");
             }
             s.assertLacks("sorted", lost);
+        });
+    }
+
+    /** An empty Redis makes each open stream suspect a loss. Nothing can be lost after an archived finish. */
+    @Test
+    void anArchivedFinishOutlivesAnOwnerAndItsRedis() throws Exception {
+        play(CLUSTER, "", s -> {
+            s.create("done", Map.of("finish_after_idle", "2s"));
+            s.append("done", "1");
+            s.run(6_000);
+            List<String> finished = s.read("done").events();
+            s.fold("done");
+            s.loseRedisWithTheOwner();
+            assertEquals(
+                    Problem.Kind.FINISHED,
+                    assertThrows(Problem.class, () -> s.append("done", "2")).kind());
+            s.assertWhole("done", finished);
         });
     }
 

@@ -29,7 +29,7 @@ final class Race {
             "append",
             "force",
             "publish",
-            "prove",
+            "verify",
             "prune",
             "totals",
             "write",
