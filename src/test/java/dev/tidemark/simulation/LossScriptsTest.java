@@ -7,16 +7,20 @@ import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
 import dev.tidemark.simulation.machine.World;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A start announces each loss, and no other. */
 class LossScriptsTest {
@@ -66,6 +70,7 @@ class LossScriptsTest {
             s.start();
             s.world.redis.away();
             s.stop();
+            assertFalse(new JsonObject(Files.readString(s.directory().resolve("reservation"))).getBoolean("clean"));
             s.world.redis.back();
             s.emptyRedis();
             s.start();
@@ -104,12 +109,20 @@ class LossScriptsTest {
         });
     }
 
-    @Test
-    void aStreamThatRedisAndTheDiskHaveForgottenDoesNotPassForIdle() throws Exception {
+    /** Older releases leave no progress marks, which would show the loss too. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aStreamThatRedisAndTheDiskHaveForgottenDoesNotPassForIdle(boolean hasMarks) throws Exception {
         play(SERVER, YOUNG, s -> {
             s.archive("s", "one");
             s.awaitIdle("s");
             Position lost = appendAndLosePower(s);
+            if (!hasMarks) {
+                Path file = s.directory().resolve("reservation");
+                JsonObject reservation = new JsonObject(Files.readString(file));
+                assertNotNull(reservation.remove("progress"));
+                Files.writeString(file, reservation.encode());
+            }
             s.emptyRedis();
             s.start();
             s.assertLacks("s", lost, "one");

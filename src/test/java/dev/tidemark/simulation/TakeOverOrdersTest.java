@@ -183,9 +183,10 @@ class TakeOverOrdersTest {
         });
     }
 
-    @Test
-    void anOwnerThatLivesOnGivesNoCompleteTailWithoutItsSuccessorsEvents() throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+    @ParameterizedTest
+    @ValueSource(strings = {"", " cluster.unsafe_takeover=true"})
+    void anOwnerThatLivesOnGivesNoCompleteTailWithoutItsSuccessorsEvents(String setting) throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS + setting, s -> {
             History stream = s.create(StreamKind.QUIET);
             Owner old = s.site.owner;
             LiveStream stale = s.kept(stream);
