@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
 record NodeStatus(
         ClusterView.NodeEntry member,
         Contact contact,
-
-        /** The result of asking the node for a report. */
         @Nullable NodeReport report) {
+    /** The result of asking the node for a report. */
     enum Contact {
         REPORTED,
         /** The node responds, but its version has no reports. */

@@ -720,7 +720,7 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
                 : own(stripe, key).pageBefore(before, from, count);
     }
 
-    LiveLogState stateOf(StripeId stripe) {
+    public synchronized LiveLogState stateOf(StripeId stripe) {
         FakeKey key = keys.get(stripe);
         return key == null ? new LiveLogState(false, 0, Position.ZERO, Position.ZERO, Position.ZERO, 0) : key.state();
     }

@@ -239,6 +239,9 @@ class YoungScriptsTest {
             s.awaitIdle("s");
             s.world.refusedWrites = "put .*seg";
             s.create("s", Map.of("live_max_events", 77));
+            Position watermark =
+                    s.call(backend -> backend.reads().seam(new StreamName("s"))).watermark();
+            assertEquals(watermark, s.world.redis.stateOf(s.kept("s").stripe(0)).lastGenerated());
             s.kill();
             s.world.refusedWrites = "";
             s.start();
