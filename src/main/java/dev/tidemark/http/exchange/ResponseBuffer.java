@@ -38,7 +38,7 @@ public final class ResponseBuffer {
             try {
                 return allocator.directBuffer(piece.length()).writeBytes(piece.array(), 0, piece.length());
             } catch (OutOfMemoryError full) {
-                // Fall back to the heap. Intake decides what happens to output for which there is no room.
+                // Fall back to the heap. BackPressure handles output for which there is no room.
             }
         }
         return Unpooled.wrappedBuffer(detached(piece), 0, piece.length());
