@@ -55,7 +55,7 @@ public class FoldBenchmark {
         ChunkBuilder chunk = new ChunkBuilder(SampleArchive.GENERATION, 0);
         chunk.add(new Event(id, id, folded + 1, Event.NO_TIME, false, ContentType.JSON, null, Payloads.event(folded)));
         folded++;
-        Position before = stream.prove();
+        Position before = stream.verify();
         stream.append(List.of(chunk.seal().slice()));
         stream.force();
         stream.publish(id);
