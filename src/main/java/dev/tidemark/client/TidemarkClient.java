@@ -147,8 +147,8 @@ public final class TidemarkClient implements AutoCloseable {
          * Limits the time that one try waits for its response; 10 s by default. Choose far less than the deadline, or one lost response uses up all the time. A
          * read with a filter waits 5 s longer, because a search may be silent for that long.
          */
-        public Builder answerWithin(Duration responseWithin) {
-            this.responseWithin = positive(responseWithin);
+        public Builder answerWithin(Duration answerWithin) {
+            this.responseWithin = positive(answerWithin);
             return this;
         }
 

@@ -52,7 +52,7 @@ final class ShardLifecycles {
     /** Called after each change of a server's stage, and when a flush or a preparation has ended. */
     private final Runnable onChange;
 
-    /** Called when a stop begins, before the server is told to stop. */
+    /** Called when a stop begins, before the server gets the request to stop. */
     private final Runnable onStop;
 
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
