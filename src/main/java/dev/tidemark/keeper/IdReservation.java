@@ -19,14 +19,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reserves time for ids, so that no id is assigned twice, even if Redis loses events. The <i>limit</i> is a time above
- * all ids that may have been assigned. It is written to disk with fsync, and raised some seconds at a time. After a
- * kill, new ids begin at or above the limit of the <i>predecessor</i>, the process that had the shard before. All
- * keepers of a shard share one reservation; any thread.
+ * Reserves time for ids, so that no id is assigned twice, even if Redis loses events. An id begins with a time in
+ * milliseconds. The <i>limit</i> is a time above all ids that may have been assigned, and is written to disk with
+ * fsync. All keepers of a shard share one reservation; any thread. An example:
+ *
+ * <ol>
+ *   <li>The limit is 12:00:05. Keepers assign ids below it without any write ({@link #covers}).
+ *   <li>Ids pass 12:00:03, so the limit is raised to 12:00:10 in the background ({@link #raiseIfNear}).
+ *   <li>The process is killed at 12:00:04. The next one doesn't know the last id, so its ids begin at 12:00:10.
+ * </ol>
+ *
+ * <p>Ids are then ahead of the clock for a while; that distance is their <i>lead</i>. The steps of the limit shrink as
+ * the lead grows, so that repeated kills don't push ids ever further ahead ({@link #stepMs}). After a clean stop, each
+ * stream simply continues after its own last id.
  *
  * <p>A limit far ahead of the clock was written while a clock was wrong. A start ignores such a limit if the last
- * acknowledged entry of each stripe is known for certain, and no write of the predecessor can still arrive. Each stripe
- * then continues above its own last entry, so only stripes that stored events at the wrong time stay ahead.
+ * acknowledged entry of each stripe is known for certain, and no old write can still arrive in Redis. Each stripe then
+ * continues above its own last entry, so only stripes that stored events at the wrong time stay ahead.
+ *
+ * <p>This class also holds the other facts that an opening needs about the <i>predecessor</i>, the process that had the
+ * shard before: whether it stopped cleanly, its frontiers ({@link Stop}), its last acknowledged entries, and whether
+ * Redis may have lost events ({@link #lostBelowMs(StreamRecord)}).
  */
 public final class IdReservation {
     /** The usual step by which the limit is raised. */
@@ -44,8 +57,8 @@ public final class IdReservation {
      */
     public static final long LEAD_MS_MAX = AHEAD_MS + LOW_MS + 1_000;
     /**
-     * Maximum time by which the limit is ahead of a correct clock, except after a large burst. Smaller jumps of the
-     * clock are followed at once.
+     * Maximum time by which the limit is ahead of a correct clock, except after a large burst of events. A stored limit
+     * that is further ahead counts as written by a wrong clock.
      */
     private static final long AHEAD_MS_MAX = 15_000;
 
@@ -66,6 +79,10 @@ public final class IdReservation {
     /** True if the data directory shows no predecessor. Any streams in it then come from a restore. */
     private final boolean first;
 
+    /**
+     * The predecessor's frontiers, if it stopped cleanly. Otherwise only {@link Stop#ms} is used, and is the time at
+     * which the predecessor's ids began.
+     */
     private final Stop stop;
 
     /**
@@ -90,7 +107,10 @@ public final class IdReservation {
 
     private volatile String lastError = "";
 
-    /** Latest time at which a frontier of this process began. Guarded by {@link #raising}. */
+    /**
+     * The latest time at which an id or a frontier may have stood when this process started. It is stored with the
+     * limit, so that the next start doesn't go below it even if it ignores the limit. Guarded by {@link #raising}.
+     */
     private volatile long frontiersMs;
 
     /**
@@ -120,7 +140,8 @@ public final class IdReservation {
         this.clock = clock;
         // The stored limit is far ahead of the clock, and can be ignored safely; see the class comment.
         boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
-        // Frontiers may have reached the time at which the predecessor's ids began. They never go back.
+        // Even if the limit is ignored, start no earlier than the predecessor did (stop.ms()). Its frontiers may have
+        // stood there, and a frontier must never go back.
         this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : plausible(startMs, clock.wallMs());
         this.furthestMs = startMs < CheckedClock.END_MS ? startMs : EventId.LAST_MS;
         this.cleanStart = cleanStart;
@@ -170,13 +191,17 @@ public final class IdReservation {
     }
 
     /**
-     * The latest time that an id from Tidemark can have, as far as is known. Much later ids come from other programs.
+     * The latest time that an id from Tidemark can have, as far as is known. An entry in Redis with a much later id
+     * comes from another program. There is no bound while the clock can't be trusted.
      */
     public long furthestMs() {
         return clock.trouble().isEmpty() ? Math.max(clock.latestMs(), Math.max(furthestMs, limitMs)) : EventId.LAST_MS;
     }
 
-    /** The highest frontier that the predecessor may have had in a stream whose order isn't final on arrival. */
+    /**
+     * The highest frontier that the predecessor may have had in a stream with an acceptance window, several stripes or
+     * members. Readers may have seen the order as final up to there, so new events must lie above it.
+     */
     public Position frontierAtStart(StreamId stream, int stripes, long windowMs) {
         if (cleanStart) {
             return stop.frontier(stream, windowMs, clock.wallMs());
@@ -205,12 +230,17 @@ public final class IdReservation {
         return new Stop(clock.wallMs(), frontiersAfter(0, streams), false);
     }
 
-    /** The frontiers that lie beyond their default: {@code stoppedMs} minus the stream's acceptance window. */
+    /**
+     * The frontiers that a {@link Stop} must list. A frontier usually trails the clock by the acceptance window, so the
+     * next start can compute it: with a stop at 12:00:30 and a window of 10 s, it is 12:00:20. Only frontiers beyond
+     * that default are listed. With a {@code stoppedMs} of 0, that is all of them.
+     */
     private Map<StreamId, Position> frontiersAfter(long stoppedMs, Collection<? extends LiveStream> streams) {
         // A stop without a list, which gives each stream's default frontier.
         Stop plain = new Stop(stoppedMs, Map.of(), true);
         Map<StreamId, Position> frontiers = new HashMap<>();
         for (LiveStream stream : streams) {
+            // In any other stream, the frontier is simply the last id.
             if (!stream.settings().arrivesInOrder() || stream.membership() != null) {
                 long windowMs = stream.settings().acceptanceWindowMs();
                 StreamSnapshot snapshot = stream.snapshot();
@@ -255,7 +285,10 @@ public final class IdReservation {
         }
     }
 
-    /** True if an adopted stream may have had more events than this start finds. */
+    /**
+     * True if an adopted stream may have had more events than this start finds. That is so if the data directory was
+     * restored, or if the stream is older than a suspected loss in Redis.
+     */
     public boolean mayLackEvents(StreamRecord stream) {
         return first || stream.createdMs() < lostBelowMs(stream);
     }
@@ -288,7 +321,12 @@ public final class IdReservation {
         return acknowledged;
     }
 
-    /** True if a stripe must be fenced at its first use. */
+    /**
+     * True if a stripe must be fenced when it first opens, because appends of a killed predecessor may still reach
+     * Redis.
+     *
+     * @param streamIsNew true if this process has created the stream
+     */
     public boolean needsFence(boolean streamIsNew) {
         return !cleanStart && !streamIsNew;
     }
@@ -304,8 +342,8 @@ public final class IdReservation {
     }
 
     /**
-     * Writes the first reservation, which shows that a process is running. It doesn't reach up to the present time,
-     * because the clock may not be set yet.
+     * Writes the first reservation, which shows a later start that a process was running. This limit isn't based on the
+     * present time, because the machine's clock may not be set yet. The first append raises it.
      */
     public void begin() {
         raiseIfNear(0);
@@ -398,8 +436,8 @@ public final class IdReservation {
         Future<Void> store(long highMs, long startMs);
 
         /**
-         * Time by which this machine's clock is ahead of the clock that would bound a loss. The limit then moves in
-         * smaller steps.
+         * Time by which this machine's clock is ahead of Redis's clock; 0 if that doesn't matter. The lead of ids is
+         * then measured against Redis's clock, so the limit moves in smaller steps.
          */
         default long clockLeadMs() {
             return 0;

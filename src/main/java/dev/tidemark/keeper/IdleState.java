@@ -11,52 +11,81 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream's state between idle and awake. An idle stream has no keeper and no keys in Redis, and periodic jobs don't
- * visit it. Its {@link KeeperStream} lives only as long as something refers to it, and wakes as the same object. Any
- * thread; {@link IdleStreams} writes.
+ * Records whether one stream is idle or awake, and whether Redis has its keys. Any thread; {@link IdleStreams} changes
+ * the state.
+ *
+ * <p>A young stream that nobody uses becomes idle: it has no keeper, its keys are removed from Redis, and periodic jobs
+ * don't visit it. It comes back in two steps. <i>Waking</i> puts it back among the streams that periodic jobs visit,
+ * and needs no I/O. <i>Opening</i> restores its keys, and lets its keeper read the stream's end. {@link State} lists
+ * all states.
+ *
+ * <p>An idle stream's {@link KeeperStream} lives only as long as something refers to it, and wakes as the same object.
  */
 public final class IdleState {
     /**
-     * The life cycle. "Keys" stands for restoring the stream's keys in Redis.
+     * The life cycle. "open" stands for the first step of an opening, {@link IdleState#restoreKeys}.
      *
      * <pre>
-     *   CREATING ─> AWAKE ─ unused ─> IDLE ─ wake ─> UNOPENED ─ keys ─> AWAKE
-     *   a start:    IDLE ─> AWAKE, or FOUND_… ─ keys ─> AWAKE
-     *   a deletion: any ─> PINNED
+     * The usual cycle
+     *   CREATING ─ record stored ─> AWAKE ─ unused ─> IDLE_WHOLE or IDLE ─ wake ─> UNOPENED ─ open ─> AWAKE
+     *   (An UNOPENED stream that stays unused becomes idle again.)
+     *
+     * A stream that can never become idle
+     *   CREATING ─ record stored ─> PINNED
+     *
+     * At a start, all young streams are idle. It wakes those that the previous process may have had open:
+     *   listed in the registry   IDLE_WHOLE or IDLE ─> AWAKE
+     *   not listed               IDLE_WHOLE or IDLE ─> FOUND_UNCHECKED or FOUND_UNREGISTERED ─ open ─> AWAKE
+     *   adopted                  IDLE_ADOPTED ─> PINNED
+     *
+     * A deletion
+     *   a state in which lacksKeys() is true ─> PINNED_UNOPENED ─ open ─> PINNED
+     *   any other state ─> PINNED
      * </pre>
      */
     enum State {
-        /** The record isn't stored yet. */
+        /** The stream is being created, and its record isn't stored yet. */
         CREATING,
-        /** Periodic jobs visit the stream, and Redis has its keys. */
+        /** Periodic jobs visit the stream, and Redis has its keys. It can become idle if it is young. */
         AWAKE,
-        /** Idle, without keys in Redis. Only an opening can show whether events are lost. */
+        /** Idle, but its newest events may be lost. Only an opening can show that, so a read must open the stream. */
         IDLE,
         /**
-         * Idle, without keys in Redis, and no loss is suspected. Reads can trust the archive without opening the
-         * stream.
+         * Idle and <i>whole</i>: no loss is suspected, so reads can trust the archive without opening the stream. This
+         * is the usual idle state.
          */
         IDLE_WHOLE,
-        /** An adopted stream, until the start wakes it. */
+        /**
+         * A young adopted stream, during a start. An adopted stream never becomes idle while the server runs. But a
+         * start first treats all young streams as idle, and then wakes the adopted ones, which makes them
+         * {@link #PINNED}.
+         */
         IDLE_ADOPTED,
-        /** Awake again, but still without keys in Redis. */
+        /** Woken after being idle, but not opened yet, so the keys in Redis aren't restored. */
         UNOPENED,
         /**
-         * Found at the start. The previous process may have removed the keys, or left events in them; only an opening
-         * shows which.
+         * Woken by the start, and not listed in the registry. The previous process was probably making the stream idle,
+         * so missing keys are no loss. The opening creates the keys if they are missing.
          */
         FOUND_UNCHECKED,
-        /** Found at the start, and perhaps missing from the registry in Redis. Its keys must not be changed. */
+        /**
+         * Woken by the start, and not listed in the registry, although an earlier start found the stream awake. Missing
+         * keys may be a loss then. So the opening only adds the stream to the registry, and doesn't create keys.
+         */
         FOUND_UNREGISTERED,
-        /** Never becomes idle: a stream with several stripes or members, an adopted one, or a deleted one. */
+        /**
+         * Awake, and never becomes idle. That applies to a stream with several stripes or members, a collection, an
+         * adopted stream, a deleted one, and all streams of a shard without young streams.
+         */
         PINNED,
-        /** Deleted while it had no keys. */
+        /** Like {@link #PINNED}, for a stream that was deleted before its keys were restored. */
         PINNED_UNOPENED;
 
         boolean isIdle() {
             return this == IDLE || this == IDLE_WHOLE || this == IDLE_ADOPTED;
         }
 
+        /** True if the stream never becomes idle once it is awake. */
         boolean staysAwake() {
             return this == PINNED || this == PINNED_UNOPENED || this == IDLE_ADOPTED;
         }
@@ -70,11 +99,12 @@ public final class IdleState {
             return this == IDLE || this == IDLE_WHOLE || this == UNOPENED || this == PINNED_UNOPENED;
         }
 
-        /** True if Redis may lack the stream's keys without any loss. */
+        /** True if the keys may have been removed on purpose. Missing keys then don't mean that events are lost. */
         boolean lacksKeys() {
             return isUnopened() || this == FOUND_UNCHECKED;
         }
 
+        /** The state after a deletion. */
         State pinned() {
             return lacksKeys() ? PINNED_UNOPENED : PINNED;
         }
@@ -92,23 +122,27 @@ public final class IdleState {
     /** The state that all streams share if their shard has no young streams. */
     static final IdleState NEVER = new IdleState(null);
 
+    /** Null only for {@link #NEVER}. */
     private final @Nullable IdleStreams owner;
+
     private volatile State state;
 
     /**
-     * The write to the registry that must precede a direct stream's becoming young. It may be in progress; null if it
-     * wasn't begun.
+     * The write that adds a direct stream to the registry, which must succeed before the stream may become young. Null
+     * if it wasn't begun; see {@link IdleStreams#isRegistered}.
      */
     volatile @Nullable Future<?> registration;
 
-    // These fields track activity, in any state.
+    // The next three fields keep a stream awake. The periodic job that makes streams idle calls takeUse(), and skips a
+    // stream that was used. IdleStreams.makeIdle() then checks the other two, to catch a change that came in between.
+
     /** True if the stream was read or written since the last {@link #takeUse}. */
     volatile boolean isUsed;
-    /** Number of changes of the record that are in progress. Guarded by {@link #owner}. */
+    /** Number of changes of the stream's record that are in progress. Guarded by {@link #owner}. */
     int changes;
     /**
-     * True if a change of the record has ended, or a move of events to the stream's folder has begun, since the last
-     * {@link #takeUse}.
+     * True if, since the last {@link #takeUse}, a change of the record has ended, or a move of events from the shared
+     * queue to the stream's folder has begun.
      */
     volatile boolean wasChanged;
 
@@ -121,7 +155,7 @@ public final class IdleState {
      */
     public volatile List<Slice> tail = List.of();
 
-    /** The last removal of the stream's keys, which may be in progress. */
+    /** The removal of the stream's keys from Redis that began when it last became idle. It may be in progress. */
     volatile Future<?> removal = Future.succeededFuture();
 
     IdleState(@Nullable IdleStreams owner) {
@@ -162,7 +196,7 @@ public final class IdleState {
         }
     }
 
-    /** True if the stream was read or written since the last call. */
+    /** True if the stream was read or written since the last call. Resets {@link #isUsed} and {@link #wasChanged}. */
     public boolean takeUse() {
         wasChanged = false;
         boolean was = isUsed;

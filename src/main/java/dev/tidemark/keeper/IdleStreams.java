@@ -33,15 +33,25 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets young streams become idle, and wakes them. The {@link StreamDirectory} holds only streams that are awake. The
- * look-up of an idle stream creates a closed {@link KeeperStream}, which wakes when it is first opened. A stream never
- * has two such objects, so readers, followers and writers needn't handle the change.
+ * Lets young streams become idle, and wakes them. Any thread. The usual cycle is:
  *
- * <p>A stream's keys are removed from Redis only when the archive has all its events, and are restored before it opens.
- * So missing keys mean a loss only for a stream that the registry in Redis still lists. Any thread.
+ * <ol>
+ *   <li>A periodic job finds a stream unused, folds all its events, and has its keeper call {@link #makeIdle}. The
+ *       stream leaves the {@link StreamDirectory}'s awake streams. In Redis, it leaves the registry, and its keys are
+ *       removed.
+ *   <li>Now only the stream's row remains, which {@link YoungStreams} reads. A look-up ({@link #find}) builds a
+ *       {@link KeeperStream} from the row, and doesn't wake the stream. Reads can be served from the archive.
+ *   <li>An append, or anything else that opens the stream, wakes it. The opening first calls {@link #restoreKeys}.
+ * </ol>
  *
- * <p>A young stream has a <i>row</i>: its entry in the catalog of the shared queue, which {@link YoungStreams} reads.
- * The <i>registry</i> is the list of awake streams in Redis. {@link IdleState} explains the states.
+ * <p>Periodic jobs don't visit an idle stream, but it must still finish, expire and be pruned. So step 1 schedules a
+ * <i>wake-up</i> for the earliest such time, and {@link #takeDue} returns the stream then.
+ *
+ * <p>A stream never has two {@link KeeperStream} objects. While somebody holds the object of an idle stream, look-ups
+ * return that object. So readers, followers and writers needn't notice that a stream becomes idle or wakes.
+ *
+ * <p>Keys are removed only when the archive has all events. So missing keys mean a loss only for a stream that was
+ * awake, which the registry usually shows; see {@link #foundAwake}. {@link IdleState} explains the states.
  */
 public final class IdleStreams {
     /** The keys of streams in Redis. */
@@ -76,14 +86,17 @@ public final class IdleStreams {
     private final YoungStreams young;
     private final Keys keys;
     private final IdReservation ids;
+    /** By name, the objects that a look-up must reuse, for as long as something else refers to them. */
     private final Map<String, Handle> handles = new ConcurrentHashMap<>();
+    /** The handles whose streams the garbage collector has removed. */
     private final ReferenceQueue<KeeperStream> cleared = new ReferenceQueue<>();
+
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
 
     /** The age at which archive files leave the disk, and remain only in the tier. */
     private volatile long onDiskMsMax = Units.NONE;
 
-    /** The setting {@code archive.file_bytes}. */
+    /** The setting {@code archive.file_bytes}; see {@link #setFileBytes}. */
     private volatile long fileBytes;
 
     /** Creates the idle streams of a directory, and attaches them to it. At first, all young streams are idle. */
@@ -108,6 +121,9 @@ public final class IdleStreams {
 
     /** Sets a stream's first state, once its record is stored: awake, or pinned if it can never become idle. */
     private static void begin(KeeperStream stream) {
+        // Only a stream with a row, a young one, can become idle. This excludes streams with several stripes or
+        // members, and those that must keep their own folder, such as collections. An adopted stream always stays
+        // awake.
         boolean mayHaveRow = !stream.isMerged()
                 && !stream.record().staysDirect()
                 && !stream.id().generation().isAdopted();
@@ -163,6 +179,7 @@ public final class IdleStreams {
         }
     }
 
+    /** Builds the object of an idle stream from its row. */
     private KeeperStream idle(YoungStreams.Young stored) {
         KeeperStream stream = directory.stream(directory.catalog.entryFor(stored.record()), false);
         stream.idleState = new IdleState(this);
@@ -176,8 +193,10 @@ public final class IdleStreams {
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.setFinish(finish);
         idleState.last = stored.last();
-        // Whole means that no loss is suspected, so that reads can trust the archive without opening the stream. A loss
-        // of the whole shard doesn't count if the stream is finished, or has an event from after that loss.
+        // A stream is whole if no loss is suspected, so that reads can trust the archive without opening it. Two things
+        // raise a suspicion. The stream's row may say that later events may be lost (isDoubted). Or Redis may have lost
+        // events of any stream before the time lostBelowMs. The second doesn't matter if the stream is finished, or has
+        // an event from after that time.
         boolean isWhole =
                 !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
         State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
@@ -229,8 +248,8 @@ public final class IdleStreams {
     }
 
     /**
-     * Runs a change of a stream's record, and keeps the stream awake until the next check of its use after that. Opens
-     * a young stream first.
+     * Runs a change of a stream's record, and opens a young stream first. The stream can't become idle during the
+     * change. Afterwards, the change counts as a use of the stream.
      */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
@@ -241,10 +260,10 @@ public final class IdleStreams {
         synchronized (this) {
             idleState.changes++;
         }
-        // A young stream is opened first, so that Redis has its keys during the change. If a keeper has just made the
-        // stream idle, it closes the stream before it handles this opening.
-        // The exception is a stream whose opening is storing a loss. That opening waits for this very change, so
-        // waiting for it would be a deadlock. Such a stream has its keys, and can't become idle.
+        // A young stream is opened first, so that Redis has its keys during the change. This asks the keeper even if
+        // the stream looks open: the keeper may be making it idle just now, and then handles this request afterwards.
+        // There is one exception. An opening that has found a loss stores it in the record, and so calls this method.
+        // Waiting for that opening would be a deadlock. Such a stream has its keys, and can't become idle.
         Future<Void> open = young.has(id) && !stream.published(0).isStoringLoss
                 ? directory.keepers.open(stream)
                 : Future.succeededFuture();
@@ -264,11 +283,11 @@ public final class IdleStreams {
     }
 
     /**
-     * Prepares a move of events from the shared queue to the stream's folder. Keeps the stream awake until the next
-     * check of its use.
+     * Prepares a move of events from the shared queue to the stream's own folder, after which the stream may be direct.
+     * Keeps the stream from becoming idle until the next {@link IdleState#takeUse}.
      *
-     * @throws Problem if the stream is gone, or isn't open: a start would take missing keys of a direct stream for a
-     *     loss
+     * @throws Problem if the stream is gone, or if its keys in Redis aren't restored. A direct stream always has keys,
+     *     so the next start would report missing ones as a loss
      */
     public synchronized KeeperStream beginMove(StreamId id) {
         KeeperStream stream = directory.find(id.name());
@@ -283,9 +302,12 @@ public final class IdleStreams {
     }
 
     /**
-     * True if the registry is known to list a direct stream; otherwise begins to register it. This must precede the
-     * stream's becoming young, because a start treats an unlisted young stream as idle. Redis may have lost the entry
-     * unnoticed, since a direct stream doesn't need it.
+     * True if the registry is known to list a direct stream. Otherwise begins to add the stream, and a later call
+     * returns true.
+     *
+     * <p>A direct stream may become young only after this has returned true, because a start treats an unlisted young
+     * stream as idle. The entry is written even though the stream should have one: a direct stream works without its
+     * entry, so nobody would have noticed if Redis had lost it.
      */
     public boolean isRegistered(KeeperStream stream) {
         Future<?> asked = stream.idleState().registration;
@@ -298,7 +320,12 @@ public final class IdleStreams {
     // ---- waking
 
     /**
-     * Wakes a stream that the previous process may have had open. Called during the start, before any stream is used.
+     * Wakes a young stream that the previous process may have had open. Called during the start, before any stream is
+     * used.
+     *
+     * <p>This decides how the opening treats missing keys. If the stream was awake, they are a loss. If it was idle,
+     * they are simply created again. There are two pieces of evidence that a stream was awake: the registry in Redis,
+     * and the stream's last acknowledged entry in the data directory ({@link LastAcknowledged}).
      *
      * @param isRegistered true if the registry in Redis lists the stream
      */
@@ -306,16 +333,16 @@ public final class IdleStreams {
         KeeperStream stream = Objects.requireNonNull(find(name));
         State found = State.AWAKE;
         if (stream.idleState().state().lacksKeys()) {
-            // After a crash of the machine, the stored acknowledgements may be incomplete. Only the registry then shows
-            // that the stream was awake, and Redis may lose the registry before the stream opens. So copy the fact to
-            // the data directory: mark the acknowledgement of a listed stream as uncertain.
+            // After a crash of the machine, the data directory may lack acknowledgements (isExact() is false). Only the
+            // registry then shows that the stream was awake, and Redis may lose the registry before the stream opens.
+            // So save that fact for the next start, by marking the last acknowledged entry as uncertain.
             LastAcknowledged.Stripe last = ids.acknowledged().of(stream.stripe(0));
             if (!ids.acknowledged().isExact()) {
                 last.setCertain(!isRegistered || ids.isCleanStart());
             }
-            // An unlisted stream was probably idle, and its opening may restore the keys. But an uncertain
-            // acknowledgement shows that an earlier start found it awake. Missing keys may be a loss then, which
-            // restoring them would hide.
+            // An unlisted stream was probably idle, and its opening may create the keys. But if its entry is marked as
+            // uncertain, an earlier start found it awake. Missing keys may be a loss then, and creating them would hide
+            // that loss.
             if (!isRegistered) {
                 found = last.isCertain() ? State.FOUND_UNCHECKED : State.FOUND_UNREGISTERED;
             }
@@ -324,8 +351,8 @@ public final class IdleStreams {
     }
 
     /**
-     * Wakes an idle stream without opening it, because its folder must be copied. Returns null if the stream is
-     * deleted.
+     * Wakes an idle stream without opening it, so that periodic jobs see it, for example to copy its folder. Returns
+     * null if the stream is deleted.
      */
     public @Nullable KeeperStream wake(StreamId id) {
         KeeperStream stream = directory.find(id);
@@ -365,6 +392,7 @@ public final class IdleStreams {
         if (!state.lacksKeys()) {
             return Future.succeededFuture();
         }
+        // An open stream needs much more heap than an idle one, so refuse to open another while the heap is full.
         if (directory.count.isFull() && state.isUnopened()) {
             return Future.failedFuture(new Problem(
                             Problem.Kind.OVERLOADED,
@@ -399,10 +427,10 @@ public final class IdleStreams {
 
     /**
      * Schedules an idle stream's next wake-up: the earliest time at which it finishes, expires, or has events to prune
-     * or erase.
+     * or erase. In the arithmetic here, {@link Units#NONE} and {@link Long#MAX_VALUE} mean never.
      *
      * @param newest the end of the stream as its keeper has seen it, which may be the end of a loss
-     * @param isPruned true if retention has just applied the size limit
+     * @param isPruned true if retention applied the archive's current size limit while the stream was last awake
      */
     private void scheduleWakeUp(YoungStreams.Young stored, StreamSettings settings, Position newest, boolean isPruned) {
         long idleMs = stored.finish() == null ? settings.finishAfterIdleMs() : Units.NONE;
@@ -414,7 +442,8 @@ public final class IdleStreams {
                 Lifetimes.after(Math.max(stored.record().lifeFromMs(), lastMs), settings.expireAfterMs()),
                 Lifetimes.after(Math.max(stored.record().idleFromMs(), lastMs), idleMs));
         FileBounds bounds = FileBounds.of(fileBytes, stored.record().id(), settings);
-        // The earliest of: expiry or finish, pruning of the oldest file, and that file's removal from the disk.
+        // The earliest of three times: the stream expires or finishes; its oldest roll file is old enough to be pruned;
+        // its oldest file on disk is old enough to remain only in the tier.
         long dueMs = Math.min(
                 Math.min(settings.expireAtMs(), endsMs),
                 Math.min(
@@ -427,8 +456,9 @@ public final class IdleStreams {
         // MAX_VALUE means that there is only the newest file, which is never pruned.
         boolean isTooLarge = stored.oldestEndsMs() != Long.MAX_VALUE && stored.bytes() > settings.ownArchiveMaxBytes();
         if (isTooLarge) {
-            // An archive over its size limit usually wakes the stream at once (time 0). But if retention has just run,
-            // it may have had to keep a long file. Waking at once would then repeat forever, so wait some hours.
+            // An archive over its size limit usually wakes the stream at once (time 0), to be pruned. But pruning
+            // removes whole files, so a long file can keep the archive too large even after retention has run. The
+            // stream would then wake and become idle forever, so wait some hours.
             boolean mayWait = bounds.allowsLongFiles() && isPruned;
             dueMs = Math.min(dueMs, mayWait ? directory.clock.wallMs() + TOO_LARGE_AGAIN_MS : 0);
         }
@@ -438,8 +468,8 @@ public final class IdleStreams {
     }
 
     /**
-     * The end of the oldest file period that has unerased events; {@link Long#MAX_VALUE} if that is the newest period,
-     * which is never pruned.
+     * The time at which the oldest roll file with unerased events ends. Retention counts the file's age from there.
+     * {@link Long#MAX_VALUE} if that is the newest file, which is never pruned.
      */
     private static long oldestEndsMs(YoungStreams.Young stored, StreamSettings settings, FileBounds bounds) {
         // The horizon is the event up to which the history is erased, and `next` is the first event after it.
@@ -517,7 +547,8 @@ public final class IdleStreams {
             directory.awake.remove(stream.name().value());
             directory.count.becameIdle(stream);
         }
-        // Retention leaves the size limit that it has applied. Reset the value, so that it counts for this time only.
+        // Retention records in appliedBytesMax the size limit that it has applied. Reset the value, so that it says
+        // nothing about the next time that the stream is awake.
         boolean isPruned = stream.pruning.appliedBytesMax == stream.settings().ownArchiveMaxBytes();
         stream.pruning.appliedBytesMax = 0;
         scheduleWakeUp(stored, stream.settings(), stream.newest(), isPruned);

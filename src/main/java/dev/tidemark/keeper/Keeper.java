@@ -24,11 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the owners of all stripes on one event loop, and the {@link KeeperLoop} that they share. Calls their timers in
- * <i>ticks</i>. Everything here runs on that loop. The {@link KeeperGroup} drives it; a test does so by hand.
+ * Holds the {@link StripeOwner}s of all stripes on one event loop, and the {@link KeeperLoop} that they share. It
+ * creates an owner at a stripe's first use, and closes it when the stream is deleted or becomes idle. Everything here
+ * runs on that loop.
  *
- * <p>A stripe is in one of three states. It is <i>ticking</i> while it has a deadline, <i>sleeping</i> while its only
- * deadline is a known time ahead, and otherwise gets no ticks.
+ * <p>Stripes have no timers of their own. Instead, the {@link KeeperGroup} calls {@link #tick} every 20 to 250 ms, and
+ * that passes the <i>tick</i> on to the stripes, which then seal chunks, retry, and check their timeouts. Only stripes
+ * with a deadline get ticks. So a stripe is in one of three states:
+ *
+ * <ul>
+ *   <li>{@link #ticking}: it has work in progress, such as a waiting append, and gets every tick.
+ *   <li>{@link #sleeping}: its only deadline is the time at which its chunk must be sealed. It gets no tick until then.
+ *   <li>In neither collection: it has no deadline, and gets no ticks until {@link #watch} finds that it has one.
+ * </ul>
  */
 public final class Keeper {
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
@@ -38,7 +46,10 @@ public final class Keeper {
     public static final long TICK_MS_SEALING = 100;
     /** Longest pause between two ticks, used while no stripe has a deadline. */
     public static final long TICK_MS_MAX = 250;
-    /** Number of checks for unused stripes within the time after which such a stripe releases its memory. */
+    /**
+     * A stripe <i>retires</i>, which means that it releases its events from memory, when it has been unused for
+     * {@link KeeperLimits#idleMs}. This is the number of checks for such stripes within that time.
+     */
     private static final int RETIRE_CHECKS = 6;
 
     public final KeeperLoop loop;
@@ -46,10 +57,10 @@ public final class Keeper {
     /** Checks the stripes' keys in rotation for changes by other programs. */
     private final ForeignEntryCheck.Rounds<StripeOwner> rounds;
     /**
-     * Minimum pause between two checks for unused stripes, per stripe. So the checks take a small part of the loop's
-     * time, even with very many stripes.
+     * The pause between two checks for unused stripes is at least this, times the number of stripes. So the checks take
+     * a small part of the loop's time, even with very many stripes.
      */
-    private static final long RETIRE_LOOK_NS = 100_000;
+    private static final long RETIRE_PAUSE_NS = 100_000;
 
     private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
     /** Stripes that have a deadline, and so need ticks. */
@@ -70,7 +81,9 @@ public final class Keeper {
     /** Runs when {@link #pauseMs} becomes shorter, so that the timer is set again. */
     private Runnable sooner = () -> {};
 
+    /** Monotonic time of the last check for unused stripes. */
     private long retireCheckNs;
+
     private volatile KeeperFailure keeperFailure = KeeperFailure.NONE;
 
     Keeper(
@@ -126,8 +139,8 @@ public final class Keeper {
     }
 
     /**
-     * Caches the newest events that a reader has fetched from the archive: in the stripe's memory, or apart if the
-     * stream is idle.
+     * Caches the newest events that a reader has fetched from the archive. They go into the stripe's memory. An idle
+     * stream has no owner and no such memory, so its events go into a separate cache.
      */
     void cacheTail(KeeperStream stream, List<Slice> events) {
         StripeOwner owner = stripes.get(stream.stripe(0));
@@ -151,8 +164,8 @@ public final class Keeper {
     }
 
     /**
-     * Makes a young stream idle and closes its stripe, unless it is in use or has anything that the archive lacks. True
-     * if it did. {@link Keepers#makeIdle} explains the arguments.
+     * Makes a young stream idle, closes its stripe, and returns true. Returns false instead if the stream is in use, or
+     * has events or losses that the archive lacks. {@link Keepers#makeIdle} explains the arguments.
      */
     boolean makeIdle(KeeperStream stream, @Nullable Position folded, Position lostThrough) {
         StripeOwner stripe = stream.idleState().mayBecomeIdle() ? stripe(stream, 0) : null;
@@ -166,9 +179,10 @@ public final class Keeper {
         stopTicking(stripe);
         var unused = stripe.close();
         stream.markClosed();
-        // The stored acknowledgement is a start's evidence that the stream was awake. Forget it only once the keys are
-        // removed, and only if the stream hasn't woken again. After a kill before that, the next start treats the
-        // stream as awake, and so gets to remove its keys.
+        // The stripe's last acknowledged entry is stored in the data directory, and shows the next start that the
+        // stream was awake. Forget that entry only once the keys are removed from Redis, and only if the stream hasn't
+        // woken again. If the process is killed before that, the next start wakes the stream, and the keys are removed
+        // when it becomes idle again.
         stream.idleState().removal.onSuccess(removed -> {
             if (!stripes.containsKey(id)) {
                 loop.reservation.acknowledged().of(id).forget();
@@ -211,9 +225,10 @@ public final class Keeper {
 
     // ---- time ----
 
-    /** Ticks the stripe from now on, if the stripe has a deadline. */
+    /** Gives the stripe ticks from now on, if it has a deadline. Call it when a stripe may have got a new deadline. */
     public void watch(StripeOwner stripe) {
-        // A sleeping stripe is woken only if it now needs ticks more often than for sealing its chunk.
+        // tickMs() is the longest pause that the stripe allows, and TICK_MS_MAX means no deadline. A sleeping stripe
+        // (sleepsUntilNs isn't 0) will be ticked in time to seal its chunk, so only a more urgent need ends its sleep.
         if (stripe.tickMs() < (stripe.sleepsUntilNs == 0 ? TICK_MS_MAX : TICK_MS_SEALING)) {
             tickFor(stripe);
         }
@@ -295,7 +310,7 @@ public final class Keeper {
     /** Lets unused stripes release their events from memory, if a check is due. */
     private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
-        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_LOOK_NS);
+        long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_PAUSE_NS);
         if (nowNs - retireCheckNs >= pauseNs) {
             retireCheckNs = nowNs;
             stripes.values().forEach(StripeOwner::retireIfUnused);

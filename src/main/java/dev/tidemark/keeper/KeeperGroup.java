@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, StripeTails {
     /** Pause before a request that found Redis full is tried again. */
-    private static final long ROOM_LOOK_MS = 200;
+    private static final long ROOM_RETRY_MS = 200;
 
     private final Vertx vertx;
     private final CallerContext callers;
@@ -195,8 +195,9 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     @Override
     public Future<Void> awaitRoom(Throwable failure, long arrivedNs) {
         // Pause before the retry if Redis was full, and the pause ends within the allowed wait.
-        return RoomWait.isForFullRedis(failure) && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_LOOK_MS) * 1_000_000
-                ? vertx.timer(ROOM_LOOK_MS)
+        return RoomWait.isForFullRedis(failure)
+                        && clock.monotonicNs() - arrivedNs < (roomMs - ROOM_RETRY_MS) * 1_000_000
+                ? vertx.timer(ROOM_RETRY_MS)
                 : Future.failedFuture(failure);
     }
 
@@ -253,8 +254,9 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     }
 
     /**
-     * True if the stream's keeper can vouch for its memory: it is connected to Redis, hasn't stopped, has no successor,
-     * and its event loop is at most {@code withinMs} late.
+     * True if the stream's memory can be trusted to have the newest events. For that, its keeper must be connected to
+     * Redis and running, no other node may have taken over the shard, and the keeper's event loop must be at most
+     * {@code withinMs} late.
      */
     @Override
     public boolean isInCharge(LiveStream stream, long withinMs) {

@@ -226,8 +226,8 @@ public final class KeeperLoop {
     }
 
     /**
-     * Takes the failure of a stripe's opening or resumption. Health reports it if the key holds something other than a
-     * live log.
+     * Records why a stripe couldn't open, or resume after a reconnect. The health check reports the failure if the
+     * stripe's Redis key holds something other than a live log.
      */
     public void notOpened(Throwable cause) {
         if (cause instanceof LiveLogException refusal && refusal.kind() == LiveLogException.Kind.WRONG_KEY) {
@@ -236,9 +236,9 @@ public final class KeeperLoop {
     }
 
     /**
-     * Longest time that Redis may need for its next response. The time grows with the bytes in flight, or a busy disk
-     * would look like a dead Redis. Appends that are sent during the silence add nothing, or a high load would hide a
-     * dead Redis.
+     * Longest time that Redis may need for its next response before it counts as silent. The time grows with the bytes
+     * in flight, by 1 s for each 2 MB, or a Redis that is writing a large append to disk would look dead. Appends that
+     * are sent later in the silence add nothing, or a high load would hide a dead Redis.
      */
     public long silentMsMax() {
         return limits.resumeMs() + Math.min(bytesAhead, bytesInFlight()) / LIVE_LOG_BYTES_PER_MS;

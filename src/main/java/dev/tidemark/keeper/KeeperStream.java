@@ -32,8 +32,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream in memory. Its keepers publish snapshots here, and any thread reads them. The state of each feature, such as
- * {@link StreamLife}, is a separate object with its own writer.
+ * A stream in memory: the object through which its keepers and all other threads share its state. It has three parts:
+ *
+ * <ul>
+ *   <li>{@link #entry} has the stored record and the settings.
+ *   <li>Each {@link Stripe} has the newest snapshot that the stripe's keeper has published ({@link #publish}). A new
+ *       object has only empty snapshots, until {@link #open} makes the keepers read the stream's end.
+ *   <li>Each feature, such as {@link StreamLife} or {@link IdleState}, has a separate object with its own writer.
+ * </ul>
+ *
+ * <p>Most methods only pass a value from these parts to other packages, and are described in {@link LiveStream}.
  */
 public final class KeeperStream implements LiveStream {
     /**
@@ -48,15 +56,16 @@ public final class KeeperStream implements LiveStream {
         /** The watermark that was last reported to the keeper. */
         public volatile Position folded = Position.ZERO;
 
-        /** Entries that were appended since the last opening lie above this position. */
+        /** All entries that were appended since the stripe last opened have ids above this position. */
         public volatile Position openedAbove = Position.ZERO;
 
-        /** True while the stream's record lacks the loss that the last opening has found. */
+        /** True if the last opening has found a loss, and writing it to the stream's record hasn't succeeded yet. */
         public volatile boolean isStoringLoss;
 
         /**
-         * True if only the stream's record and Redis show the loss that the last opening has found. Older versions
-         * don't read losses from the record.
+         * True if the last opening has found a loss of which the data directory has no evidence except in the stream's
+         * record. Older versions of the server don't read losses from the record. So after a downgrade, only Redis
+         * would show this loss.
          */
         public volatile boolean isLossOnlyInRedis;
 
@@ -67,7 +76,10 @@ public final class KeeperStream implements LiveStream {
         /** True if the stream was used since the keeper last checked. */
         public volatile boolean isUsed;
 
-        /** The largest number of events that a read has asked for since the keeper last checked. */
+        /**
+         * The largest N of a read of the newest N events, since the keeper last checked. It tells the keeper how many
+         * events to keep in memory.
+         */
         public volatile int readDepth;
 
         /** The start and size of the live log, as the opening has found them; null if they aren't known. */
@@ -106,9 +118,10 @@ public final class KeeperStream implements LiveStream {
     private final Function<KeeperStream, Future<Void>> opener;
     private final List<Stripe> stripes;
 
-    /** Callbacks for new events. Followers keep the stream awake, while {@link #watchers} let it become idle. */
+    /** Callbacks for new events, from {@link #follow}. They keep the stream awake. */
     private final CopyOnWriteArrayList<Runnable> followers = new CopyOnWriteArrayList<>();
 
+    /** Callbacks for new events, from {@link #watch}. Unlike followers, they let the stream become idle. */
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     /**
@@ -118,8 +131,9 @@ public final class KeeperStream implements LiveStream {
     public volatile long idsFromMs;
 
     /**
-     * Wall time at which a stripe last moved its ids past those of the other stripes, while these were ahead of the
-     * clock.
+     * Wall time of the last <i>step</i>. While ids are ahead of the clock, all stripes would use the same millisecond,
+     * and their events would sort by stripe and not by arrival. So a stripe sometimes steps to the next millisecond.
+     * The stripes share this time to keep steps rare, so that the clock still catches up.
      */
     public volatile long idsSteppedMs;
 
@@ -134,8 +148,9 @@ public final class KeeperStream implements LiveStream {
 
     private volatile boolean deleted;
 
-    // StreamDirectory writes these when an adopted key was recreated, and a new stream replaces this one.
-    // hasBegunRenewal is true from the first step, and isRenewed once the new stream has the name.
+    // When an adopted key was deleted and created again, a new stream replaces this one: a "renewal", done by
+    // StreamDirectory.startAnew(). hasBegunRenewal is true from its first step, and isRenewed once the new stream has
+    // the name.
     volatile boolean isRenewed;
     volatile boolean hasBegunRenewal;
 
@@ -153,8 +168,8 @@ public final class KeeperStream implements LiveStream {
         this.entry = entry;
         this.memberProgress = entry.record().membership() == null ? null : new MemberProgress();
         this.createdHere = createdHere;
-        // New ids must lie above the erased ones, or they would be hidden too. After a restore, only the record may
-        // show these.
+        // New ids must lie above the erased ones, or the erasure would hide the new events too. After a restore, the
+        // erased events may be gone, and only the record shows their ids.
         idsFromMs = entry.record().erasure().isEmpty()
                 ? 0
                 : entry.record().erasure().highest().ms() + 1;
@@ -242,6 +257,7 @@ public final class KeeperStream implements LiveStream {
         return life.finish();
     }
 
+    /** True if events may carry a {@code Stream-Seq}, the text by which writers may order their appends. */
     @Override
     public boolean isSequenced() {
         return entry.record().eventsFormat() >= StoredFormat.DURABLE_STREAMS;
@@ -303,8 +319,8 @@ public final class KeeperStream implements LiveStream {
     }
 
     /**
-     * True if an open stripe has lost its connection, and hasn't been fenced since. Until that step of the reconnect,
-     * the outcome of its last appends is unknown, and so is any loss in Redis.
+     * True if an open stripe has lost its connection to Redis, and hasn't been fenced since. Until the fence, nobody
+     * knows whether the stripe's last appends are stored, or whether Redis has lost events.
      */
     public boolean isCutOff() {
         return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot.isOpen());
@@ -323,6 +339,7 @@ public final class KeeperStream implements LiveStream {
         });
     }
 
+    /** False if another node may have taken over the shard. */
     @Override
     public boolean isOurs() {
         return allStripes(stripe -> {
@@ -411,6 +428,7 @@ public final class KeeperStream implements LiveStream {
         return idleState.state().isIdle();
     }
 
+    /** True if the stream is idle and no loss is suspected, so that reads can trust the archive without an opening. */
     @Override
     public boolean isIdleAndWhole() {
         return idleState.state() == IdleState.State.IDLE_WHOLE;

@@ -23,12 +23,34 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finishes and expires streams whose time is over. {@code finish_after_idle} <i>finishes</i> a stream: a last event
- * closes it for appends. {@code expire_after} and {@code expire_at} make it <i>expire</i>: it is deleted. A
- * <i>lifetime</i> is the duration of one of these settings. It runs from the server's time of the last append, which
- * the newest id shows, or from a later time in the stream's record. For an adopted stream, it runs from the time when
- * its key disappeared. Missing knowledge can only postpone the end. Any thread; futures complete on the caller's
- * context.
+ * Finishes and expires streams whose time is over. Any thread; futures complete on the caller's context.
+ *
+ * <ul>
+ *   <li>{@code finish_after_idle} <i>finishes</i> a stream: a last event closes it for appends. "Idle" here means
+ *       without appends, and has nothing to do with an idle stream.
+ *   <li>{@code expire_after} makes a stream <i>expire</i>: it is deleted. {@code expire_at} does so at a fixed time.
+ * </ul>
+ *
+ * <p>A <i>lifetime</i> is the duration of one of the first two settings. It usually runs from the last append. That
+ * needs no extra write, because the newest event's id shows the time. With {@code expire_after} of 1 h and a last event
+ * at 12:00, the stream expires at 13:00. A periodic job calls {@link #endIfDue} at the time that {@link #nextMs}
+ * returns. Look-ups call {@link #expireIfDue}, so that they needn't wait for that job.
+ *
+ * <p>Some things restart a lifetime without showing in an id. Their times are stored in the stream's record, where
+ * {@link StreamRecord#idleFromMs} is for the finish, and {@link StreamRecord#lifeFromMs} for the expiry:
+ *
+ * <ul>
+ *   <li>an import, which is an append of events that bring their own, older ids;
+ *   <li>a request that sets the lifetime;
+ *   <li>a read, if the stream is set to expire after its last <i>use</i> ({@link StreamSettings#expiresFromUse}).
+ * </ul>
+ *
+ * <p>An adopted stream's lifetime runs from the time when its key disappeared from Redis.
+ *
+ * <p>If anything is in doubt, a stream ends late, and never early; see {@link #isOver}. That includes the clock.
+ * {@link Clock#trouble} isn't empty while the time can't be true, and {@link Clock#doubt} while a jump ahead isn't
+ * believed yet. Deadlines are compared with {@link Clock#retentionMs}, which stays behind while a long pause is in
+ * doubt.
  */
 public final class Lifetimes {
 
@@ -39,7 +61,7 @@ public final class Lifetimes {
     private static final long IMPORT_LEAD_MS = 60_000;
 
     /** Longest interval at which an adopted stream is checked for the absence of its key. */
-    private static final long KEY_LOOK_MS = 60_000;
+    private static final long KEY_CHECK_MS = 60_000;
 
     /**
      * Setting the same lifetime again restarts it only if it has run for longer than this. So a client that sets it
@@ -63,6 +85,7 @@ public final class Lifetimes {
     /** The reads and writes that came while the clock wasn't trusted. */
     final UsesDuringClockJump usesDuringJump;
 
+    /** Logs the streams that finish or expire, and changes of the settings that remove events. */
     private volatile RemovalLog removals;
 
     Lifetimes(StreamDirectory streams, AdoptionSources sources, Clock clock) {
@@ -111,14 +134,16 @@ public final class Lifetimes {
         if (stream.adoption() != null) {
             return record.keyGoneMs() == 0 ? Long.MAX_VALUE : Math.max(record.keyGoneMs(), record.lifeFromMs());
         }
-        // An event's id can be a whole acceptance window earlier than its arrival, so add the window. The first branch
-        // is for the old events of a recreated key: their ids needn't be times.
+        // An event's id can be a whole acceptance window earlier than its arrival, so add the window. A stream with an
+        // adopted generation but no adoption holds the old events of a recreated key. Another program chose their ids,
+        // which needn't be times, so only the record counts there.
         long newestMs = stream.id().generation().isAdopted()
                 ? 0
                 : stream.newestKnown().ms() + stream.settings().acceptanceWindowMs();
         return Math.max(record.idleFromMs(), newestMs);
     }
 
+    /** The end of a lifetime that began at {@code sinceMs}; never if it hasn't begun, or if there is no lifetime. */
     static long after(long sinceMs, long lifetimeMs) {
         return sinceMs == Long.MAX_VALUE || lifetimeMs == Units.NONE ? Long.MAX_VALUE : sinceMs + lifetimeMs;
     }
@@ -155,15 +180,16 @@ public final class Lifetimes {
         // An adopted stream's lifetime begins when its key disappears, so the key is checked regularly.
         long keyCheckMs = stream.adoption() == null
                 ? Long.MAX_VALUE
-                : clock.retentionMs() + Math.min(KEY_LOOK_MS, lifetimeMs / 4);
+                : clock.retentionMs() + Math.min(KEY_CHECK_MS, lifetimeMs / 4);
         return Math.min(
                 keyCheckMs,
                 Math.min(Math.max(expiresMs(stream), stream.life.expiryHeldMs), finishesMs(stream, writableSinceMs)));
     }
 
     /**
-     * True if a deadline has passed for certain: the clock is trusted, no use waits to be recorded, and this owner
-     * knows the stream's true end.
+     * True if a deadline has passed for certain. The clock must be trusted, and no read or write may be waiting to be
+     * stored in the record. This process must also know the stream's last event: the stream is open, no other node may
+     * have taken over the shard, and Redis is reachable.
      */
     private boolean isOver(KeeperStream stream, long atMs) {
         return atMs <= clock.retentionMs()
@@ -177,7 +203,12 @@ public final class Lifetimes {
 
     // ---- ending
 
-    /** Finishes or deletes a stream whose time is over. The stream is opened first, because Redis may have newer events than the archive. */
+    /**
+     * Finishes or deletes a stream whose time is over. The stream is opened first, because Redis may have newer events
+     * than the archive.
+     *
+     * @param writableSinceMs see {@link #nextMs}
+     */
     public Future<Void> endIfDue(KeeperStream stream, long writableSinceMs, Appends appends) {
         return recordKeyState(stream)
                 .compose(noted -> expiresMs(stream) <= clock.retentionMs() ? expire(stream) : Future.succeededFuture())
@@ -187,8 +218,8 @@ public final class Lifetimes {
     }
 
     /**
-     * Finishes an inactive stream. The append names the end that it expects, so a concurrent writer either prevents the
-     * finish, or is refused.
+     * Finishes an inactive stream. The finish is a conditional append, which succeeds only if the last event is still
+     * the same. So a concurrent writer either comes first and prevents the finish, or is refused.
      */
     private Future<Void> finish(KeeperStream stream, long writableSinceMs, Appends appends) {
         return stream.open()
@@ -262,8 +293,9 @@ public final class Lifetimes {
     }
 
     /**
-     * Sets a stream's lifetime if the condition in {@code expiry} holds, and returns true if it holds. A lifetime of 0
-     * or less only checks the condition.
+     * Sets {@code expire_after}, counted from now, and returns true. Does nothing and returns false if {@code expiry}
+     * has a condition on the time that is left, and the condition doesn't hold. With a lifetime of 0 or less, only the
+     * condition is checked.
      */
     Future<Boolean> change(StreamName name, Expiry expiry) {
         return refreshAndExpire(name)
@@ -343,18 +375,20 @@ public final class Lifetimes {
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         usesDuringJump.written(stream);
-        // The record must name a newer stored format before the first event that needs it.
+        // An import may bring blanks or notices, which older versions can't read. So the record must name the newer
+        // stored format before the first such event.
         if (ReservedType.areImported(events) && stream.entry.record().storedFormat() < StoredFormat.ERASURES) {
             return streams.catalog
                     .revise(stream.entry, record -> record.withEventsFormat(StoredFormat.ERASURES))
                     .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
         }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
-            // A renewal without times serves only to give the record the format that a finish needs.
+            // A finish needs a newer format too. Storing the lifetime's times, unchanged, gives the record that format.
             Problem refusal = stream.life.refusalOfFinish();
             return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
         }
-        // An imported id doesn't show the time of its append, so the record must.
+        // An imported id doesn't show when it was appended. If the stream has a lifetime, the record must hold that
+        // time.
         long lifetimeMs = events.get(0).importId() == null
                 ? Units.NONE
                 : stream.settings().lifetimeMs();
@@ -388,8 +422,8 @@ public final class Lifetimes {
     }
 
     /**
-     * Restarts a lifetime that runs from the last use, if the creation was slow. The caller holds the lock of the
-     * stream's name.
+     * Restarts a lifetime that runs from the last use, if the creation was slow. Otherwise the creation itself would
+     * use up a part of the lifetime. The caller holds the lock of the stream's name.
      */
     Future<Void> created(KeeperStream stream) {
         return stream.settings().expiresFromUse() && clock.wallMs() - stream.createdMs() > CREATION_MS

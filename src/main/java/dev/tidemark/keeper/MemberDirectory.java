@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * Creates, changes and deletes the members of spread streams in one shard. The <i>head</i> is member 0, whose record
  * the other members copy. Changes to one stream name run one at a time, under the {@link StreamDirectory}'s lock of
  * that name. Any thread; futures complete on the caller's context.
+ *
+ * <p>The head's record has the state of the whole stream. It is {@code CREATING} until all members exist, then
+ * {@code LIVE}, and {@code DELETING} while the members are removed. Clients see only a live stream.
  */
 public final class MemberDirectory {
     private final StreamDirectory streams;
@@ -75,7 +78,10 @@ public final class MemberDirectory {
         });
     }
 
-    /** Completes when the head's record would survive a loss of Redis. */
+    /**
+     * Completes when the head's record would survive a loss of Redis, which a fold of the head ensures. The other
+     * members are created only after that, so that they can't outlive their head.
+     */
     public Future<Void> persistHead(KeeperStream head) {
         return streams.foldAll(head);
     }
@@ -168,8 +174,8 @@ public final class MemberDirectory {
     }
 
     /**
-     * Creates a missing member. A live stream has had all its members, so there the member was lost, and may have had
-     * events.
+     * Creates a missing member. If the stream is live, all its members have existed before. This member was lost then,
+     * and may have had events.
      */
     private Future<Void> create(StreamRecord head, int index) {
         boolean lost = Objects.requireNonNull(head.membership()).isLive();

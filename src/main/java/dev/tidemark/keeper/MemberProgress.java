@@ -7,17 +7,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One member's knowledge of the other members of its spread stream: how far their events and their ids have advanced.
- * Any thread.
+ * One member's knowledge of the other members of its spread stream. Any thread. It has three parts: how far the events
+ * of the whole stream have advanced ({@link #reached()}, {@link #sealed()}), how far the archive may be pruned, and the
+ * time for new ids.
  *
- * <p>After a kill, a member's ids begin some seconds ahead of the clock. The other members follow, or their newer
- * events would sort below its older ones. If ids then stood still until the clock arrives, they wouldn't show which of
- * two members had an event first. So the time of ids advances slowly. All members compute it from their clocks and one
- * shared number: the time at which the clock catches up.
+ * <p>The time for new ids is usually the clock's. It differs after a kill:
  *
- * <p>No member uses such ids before all members know that number, with two exceptions. A new owner that gets no
- * response within half a second follows its own clock until the others respond. And if Redis has lost a member's newest
- * events, the others' ids move to the end of the gap, and show no order until all members know of it.
+ * <ol>
+ *   <li>The restarted member's ids begin at its id reservation, some seconds ahead of the clock.
+ *   <li>The other members must move their ids ahead too, or their newer events would sort below its older ones.
+ *   <li>The time of ids can't simply stand still until the clock arrives, because ids then wouldn't show which of two
+ *       members had an event first. So it advances slowly, by 1 ms in {@link #SLOWNESS} ms.
+ *   <li>The members agree on one number, the time at which the clock will catch up ({@link #caughtUpMs()}). From that
+ *       number and its own clock, each member computes the same time for ids ({@link #idTimeMs}).
+ * </ol>
+ *
+ * <p>A member's appends wait until all members know that number. In two cases, ids may not show the order across
+ * members for a while. First, a shard's new owner that gets no response from the other members within half a second
+ * uses its own clock until they respond. Second, if Redis has lost a member's newest events, the other members move
+ * their ids to the end of that gap, and don't all learn of the gap at the same moment.
  */
 public final class MemberProgress {
     /** While ids are ahead of the clock, their time advances by one millisecond in this many. */
@@ -85,10 +93,12 @@ public final class MemberProgress {
         return wallMs >= endMs ? wallMs : endMs - (endMs - wallMs) / SLOWNESS;
     }
 
+    /** Time of the member's first id in this process; 0 until the member is open. */
     public long firstIdMs() {
         return firstIdMs;
     }
 
+    /** Records the time at which the member's ids begin, when it opens. */
     public void opened(long idMs) {
         firstIdMs = idMs;
     }

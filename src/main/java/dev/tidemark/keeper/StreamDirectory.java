@@ -56,15 +56,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds, creates, changes and deletes the streams of a shard by name. The {@link Catalog} stores each change, and this
- * class passes it on to the keepers and to the sources of adopted streams.
+ * Finds, creates, changes and deletes the streams of a shard by name. A look-up first tries the streams that are
+ * {@link #awake}, and then the {@link #idle} ones. {@link #find} never waits.
  *
- * <p>Changes to one name run one at a time: {@link #nameLocks} is an asynchronous lock for each name. Look-ups never
- * wait.
+ * <p>A creation, a change of settings or a deletion has these steps:
+ *
+ * <ol>
+ *   <li>It waits for the lock of the stream's name ({@link #nameLocks}), so that changes to one name run one at a time.
+ *   <li>The {@link Catalog} stores the stream's record, or its tombstone.
+ *   <li>The change takes effect in memory, and is reported to the watchers and, if necessary, to the {@link Keepers}.
+ * </ol>
+ *
+ * <p>{@link Lifetimes}, {@link JournalDirectory} and {@link MemberDirectory} use this class's fields and locks for
+ * finish and expiry, for journals, and for spread streams.
+ *
+ * <p>"Source" has two senses here. The source of an adopted stream is the Redis server that has its key
+ * ({@link #sources}). A source of a collection is a stream whose events the collection copies.
  */
 public final class StreamDirectory implements Streams {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDirectory.class);
 
+    /** The format of the time in a {@link #pastName}. */
     private static final DateTimeFormatter PAST =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -73,13 +85,19 @@ public final class StreamDirectory implements Streams {
     private final Function<LiveStream, Future<?>> fold;
     private final AdoptionSources sources;
     private final boolean autoCreate;
+    /** Counts the streams and their heap, and enforces the limits on both. */
     final StreamCount count;
 
-    /** Counts the streams that lists show, by prefix. */
+    /**
+     * Counts the streams that a list request would return, by prefix. Each change that may add or remove a name runs
+     * between its {@code begin} and {@code end}.
+     */
     final PrefixCounts listed = new PrefixCounts(this);
 
     final Clock clock;
+    /** Makes futures complete on the thread of the caller. */
     final CallerContext callers;
+
     final AwakeStreams awake = new AwakeStreams();
     /** Null unless the shard has young streams. Set before the directory is used. */
     volatile @Nullable IdleStreams idle;
@@ -88,22 +106,27 @@ public final class StreamDirectory implements Streams {
     /** Null until the shard has a collection. */
     volatile @Nullable CollectionHooks collectionHooks;
 
-    /** Receives the record of each young stream once after the start, when the wake-ups are scheduled. */
+    /** The watcher of {@link #watchYoung}. {@link IdleStreams#scheduleWakeUps} calls it. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};
 
     /** The streams that have changed since the last {@link #takeChanged}. */
     private final Queue<KeeperStream> active = new ConcurrentLinkedQueue<>();
-    /** For deleted streams whose ids were ahead of the clock: the time of the newest id. */
+    /**
+     * For deleted streams whose ids were ahead of the clock, the time of the newest id; see {@link #rememberIdsAhead}.
+     */
     private final Map<StreamName, Long> deletedAheadMs = new ConcurrentHashMap<>();
 
     /** True if a journal may have outlived its stream: after a start, and after a failed deletion of a journal. */
     final AtomicBoolean mayHaveStrayJournals = new AtomicBoolean(true);
 
+    /** An asynchronous lock for each name. A task holds it until the task's future completes. */
     final KeyedSerializer<StreamName> nameLocks;
 
     public final Lifetimes lifetimes;
 
+    /** The callbacks of {@link #watch}. {@link #storageWatchers} has those of {@link #watchStorage}. */
     private final List<Consumer<KeeperStream>> watchers = new CopyOnWriteArrayList<>();
+
     private final List<Consumer<KeeperStream>> storageWatchers = new CopyOnWriteArrayList<>();
 
     /** The callbacks that each stream gets. They are fields, so that all streams share the same objects. */
@@ -158,6 +181,11 @@ public final class StreamDirectory implements Streams {
         return count.shareHeap(memory.streams);
     }
 
+    /**
+     * Builds a stream's object, without adding it to the directory.
+     *
+     * @param isNew true if this process has just created the stream, so that it can't have earlier events
+     */
     KeeperStream stream(CatalogEntry entry, boolean isNew) {
         KeeperStream stream = new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
         stream.collectionHooks = () -> collectionHooks;
@@ -179,7 +207,8 @@ public final class StreamDirectory implements Streams {
         }
         Problem doubt = ownershipRefusal();
         if (doubt != null) {
-            // The read that follows may reach the next owner, whose sources have newer events.
+            // The caller waits here so that its next read has all copies. That read may go to the shard's next owner,
+            // which may have newer events to copy. So this node can't say that the collection is complete.
             return Future.succeededFuture(Collected.unknown(doubt.detail()));
         }
         CollectionHooks collections = collectionHooks;
@@ -188,6 +217,9 @@ public final class StreamDirectory implements Streams {
                 : collections.collected(stream, waitMs);
     }
 
+    /**
+     * The sorted names of the collections whose prefix matches the stream's name. A collection is never copied itself.
+     */
     @Override
     public List<String> collectionsOf(LiveStream source) {
         return count.collections.stream()
@@ -261,7 +293,10 @@ public final class StreamDirectory implements Streams {
         return catalog.withRecordLock(stream.entry, task);
     }
 
-    /** Runs a change of a stream's record. A young stream is opened first, and stays awake meanwhile. */
+    /**
+     * Runs a change of a stream's record. A young stream is opened first, so that Redis has its keys, and can't become
+     * idle meanwhile.
+     */
     public Future<Void> whileOpen(StreamId stream, Supplier<Future<Void>> change) {
         IdleStreams others = idle;
         return others == null ? change.get() : others.whileOpen(stream, change);
@@ -295,8 +330,8 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Removes and returns the streams whose memory or settings have changed since the last call, so that nobody has to check all streams.
-     * One thread.
+     * Returns the streams whose memory or settings have changed since the last call, so that the caller needn't check
+     * all streams. Only one thread may call this.
      */
     public List<LiveStream> takeChanged() {
         List<LiveStream> taken = new ArrayList<>();
@@ -325,6 +360,7 @@ public final class StreamDirectory implements Streams {
         return unlessExpired(name, stream -> {});
     }
 
+    /** Like {@link #lookUp}, and also counts as a use, which keeps the stream awake and its events in memory. */
     @Override
     public Future<@Nullable LiveStream> use(StreamName name) {
         return unlessExpired(name, KeeperStream::used);
@@ -409,7 +445,7 @@ public final class StreamDirectory implements Streams {
                 .recover(failure -> keepers.awaitRoom(failure, arrivedNs)
                         .compose(passed -> createWithRoom(name, wanted, arrivedNs))
                         .map(made -> {
-                            // Record the wait, which counts towards that of the first append.
+                            // An append may wait only so long for room. This wait counts as part of the first append's.
                             ((KeeperStream) made).creationWaitNs = clock.monotonicNs() - arrivedNs;
                             return made;
                         }));
@@ -420,6 +456,12 @@ public final class StreamDirectory implements Streams {
         return lifetimes.prepare((KeeperStream) stream, events);
     }
 
+    /**
+     * Returns the stream of that name, and creates it if there is none. An existing stream keeps its settings.
+     *
+     * @param byManager true if the client has the right "manage", which allows a creation without
+     *     {@code streams.auto_create}
+     */
     @Override
     public Future<Created> createIfAbsent(StreamName name, Map<Setting, ?> settings, boolean byManager) {
         return use(name)
@@ -441,11 +483,16 @@ public final class StreamDirectory implements Streams {
                 }));
     }
 
+    /** Restarts a lifetime that counts from the last use, because the stream is being read. */
     @Override
     public Future<Void> renew(LiveStream stream) {
         return lifetimes.renew((KeeperStream) stream);
     }
 
+    /**
+     * Stores in the stream's record that its events may carry a {@code Stream-Seq}, the text by which writers of the
+     * Durable Streams protocol order their appends.
+     */
     @Override
     public Future<Void> beginSequence(LiveStream stream) {
         return stream.isSequenced()
@@ -459,6 +506,7 @@ public final class StreamDirectory implements Streams {
         return lifetimes.expiresInMs(name);
     }
 
+    /** Sets the time after which a stream expires; see {@link Lifetimes#change}. */
     @Override
     public Future<Boolean> expire(StreamName name, Expiry expiry) {
         return lifetimes.change(name, expiry);
@@ -515,12 +563,14 @@ public final class StreamDirectory implements Streams {
         });
     }
 
+    /** The status of an adopted stream, from memory; empty for any other stream. */
     @Override
     public Map<String, Object> adopted(LiveStream stream) {
         Adoption adoption = stream.adoption();
         return adoption == null ? Map.of() : sources.status(stream, adoption);
     }
 
+    /** Like {@link #adopted}, with the fields that need a request to the source. */
     @Override
     public Future<Map<String, Object>> queryAdopted(LiveStream stream) {
         Adoption adoption = stream.adoption();
@@ -591,6 +641,7 @@ public final class StreamDirectory implements Streams {
                 .andThen(ended -> listed.end(name));
     }
 
+    /** Changes the settings or the adoption of an existing stream. The caller holds the lock of its name. */
     Future<Created> update(KeeperStream stream, Map<Setting, ?> changed, @Nullable Adoption adoption) {
         if (changed.isEmpty() && Objects.equals(adoption, stream.adoption())) {
             return Future.succeededFuture(new Created(stream, false));
@@ -604,7 +655,8 @@ public final class StreamDirectory implements Streams {
                         settings -> checkWindow(stream, settings).compose(valid -> foldSorted(stream, settings)))
                 .compose(stored -> {
                     lifetimes.changed(stream, before);
-                    // If the change has restarted a lifetime, remember that, in case the clock has just jumped.
+                    // The change has restarted a lifetime, if this time differs. That counts as a write; see
+                    // UsesDuringClockJump.
                     if (stream.entry.record().idleFromMs() != idleFromMs) {
                         lifetimes.usesDuringJump.written(stream);
                     }
@@ -636,8 +688,11 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Folds the events that the old acceptance window has sorted, before a shorter window or none is stored. Otherwise
-     * a start wouldn't know how far Redis's entries are out of id order.
+     * Folds a stream before a shorter acceptance window, or none, is stored.
+     *
+     * <p>Redis has events in the order of arrival, which differs from the order of ids by up to the window. A start
+     * takes that bound from the stored settings. If the window shrank from 60 s to 5 s, Redis could still have events
+     * that are 60 s out of order, and a start wouldn't expect them. So these events are archived first.
      */
     private Future<Void> foldSorted(KeeperStream stream, StreamSettings settings) {
         StreamSettings before = stream.settings();
@@ -661,7 +716,8 @@ public final class StreamDirectory implements Streams {
             if (stream == null) {
                 return Future.failedFuture(absent(name));
             }
-            // A spread stream is only marked here, because its head must be deleted after the other members.
+            // A spread stream is only marked as being deleted. Its other members must be deleted before this one, the
+            // head.
             return stream.membership() == null
                     ? remove(stream)
                     : reviseHead(stream, record -> record.in(Membership.State.DELETING))
@@ -694,13 +750,13 @@ public final class StreamDirectory implements Streams {
      * @param leave ends the adoption, if the stream has one
      */
     Future<String> remove(KeeperStream stream, Function<LiveStream, Future<Void>> leave) {
-        // The tombstone comes first, and makes the deletion final. Then go, in this order: the stream in memory, its
-        // adoption, its journals, its keepers, and its stored data.
+        // The tombstone is stored first, and makes the deletion final. The next steps remove the stream from memory,
+        // end its adoption, delete its journals, close its keepers, and delete its stored data.
         listed.begin(stream.name());
         return catalog.markDeleted(stream.entry)
                 .compose(marked -> {
                     if (stream.idleState != IdleState.NEVER) {
-                        // Count the stream as awake from now on, because the lines below remove it from the awake ones.
+                        // Wake an idle stream first, because count.remove() below expects an awake one.
                         stream.idleState().owner().keepAwake(stream);
                     }
                     awake.remove(stream.name().value());
@@ -719,8 +775,9 @@ public final class StreamDirectory implements Streams {
     }
 
     /**
-     * Handles an adopted key that was recreated. Its old events stay as a stream under another name, and a new, empty
-     * stream takes over the name. Returns the new stream.
+     * Handles an adopted key that another program has deleted and created again. The old events stay as a stream under
+     * another name ({@link #pastName}). A new, empty stream takes over the name, and is returned. The code calls this a
+     * <i>renewal</i>; it has nothing to do with {@link #renew}.
      */
     Future<LiveStream> startAnew(LiveStream ended) {
         KeeperStream stream = (KeeperStream) ended;
@@ -785,6 +842,9 @@ public final class StreamDirectory implements Streams {
         });
     }
 
+    /**
+     * Allows the trim of an adopted key's entry that is too large for the archive; see {@link AdoptionSources#release}.
+     */
     @Override
     public Future<Void> release(LiveStream stream, Position entry) {
         Adoption adoption = stream.adoption();

@@ -43,8 +43,8 @@ public final class StreamLife {
     }
 
     /**
-     * True if the stream may have a finish or a lifetime. The record gets the format that shows this before either is
-     * stored.
+     * True if the stream may have a finish or a lifetime. The record's stored format shows that, because the format is
+     * raised before either is stored.
      */
     public boolean mayEnd() {
         return stream.record().storedFormat() >= StoredFormat.LIFETIMES;

@@ -9,7 +9,9 @@ import dev.tidemark.stream.ArchiveCut;
  */
 public final class StreamPruning {
     /**
-     * For a collection: the position of a copied event that is to be erased, and that a checkpoint must cover first.
+     * For a collection: an erasure waits for a checkpoint that covers the copied event at this position. Until then,
+     * only that event's payload shows how far its source is copied, so it can't be erased. {@link Position#ZERO} if no
+     * erasure waits.
      */
     public volatile Position checkpointWanted = Position.ZERO;
 

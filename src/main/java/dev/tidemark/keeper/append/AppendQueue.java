@@ -28,10 +28,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The appends of one stripe that have no response yet, in order and bounded. An append waits for the stripe, waits for
- * earlier requests of its producer, or is <i>in flight</i>: sent to Redis. An append is <i>bounced</i> if Redis had no
- * memory for it and it waits for a retry. Refuses appends for which there is no <i>room</i>: free bytes in the server's
- * memory, in Redis or on its disk. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * The appends of one stripe whose outcome isn't known yet, in order and bounded. Owned by the {@link StripeKeeper}; on
+ * the keeper's event loop.
+ *
+ * <p>Usually an append doesn't wait at all:
+ *
+ * <ol>
+ *   <li>{@link #prepare} reserves <i>room</i> for it: bytes in the server's memory, in Redis and on Redis's disk. It
+ *       also assigns the ids. The append is now <i>in flight</i>, and the keeper sends it to Redis.
+ *   <li>When Redis has responded, the keeper calls {@link #removeInFlight} and {@link #stored}.
+ * </ol>
+ *
+ * <p>An append that can't be sent yet waits in {@link #waiting}, for one of these reasons:
+ *
+ * <ul>
+ *   <li>The stripe isn't open or connected, or the append's ids aren't reserved yet.
+ *   <li>Its outcome depends on the appends in flight; see {@link #maySend}.
+ *   <li>It is <i>delayed</i>: there is no room in the server's memory or in Redis, and folds may soon make some.
+ *   <li>It has <i>bounced</i>: it was sent, and Redis refused it as out of memory. It is then delayed too, and is sent
+ *       again under new ids. If a later append is stored first, it is refused instead, to keep the order.
+ * </ul>
+ *
+ * <p>A request that waits for earlier requests of its producer is in the {@link ProducerTable} instead. {@link #expire}
+ * fails the appends that have waited too long. Error responses have the field {@code stored}, which is "no" if the
+ * events are certainly not stored, and otherwise "unknown".
  */
 public final class AppendQueue {
     private static final Logger LOG = LoggerFactory.getLogger(AppendQueue.class);
@@ -95,7 +115,8 @@ public final class AppendQueue {
             }
             return false;
         }
-        // The request is no retry. The caller may have attached a refusal that applies only to a new request.
+        // The request is not a retry. Some requests are allowed only as a retry of a stored one, and bring the refusal
+        // for this case.
         if (append.request != null && append.request.refusalIfNew() != null) {
             append.fail(append.request.refusalIfNew());
             return false;
@@ -122,7 +143,8 @@ public final class AppendQueue {
             return false;
         }
         if (append.bounced != null) {
-            // Nothing is in flight, so all bounced appends are sent again in their order.
+            // maySend() has made sure that nothing is in flight, so no later append has overtaken the bounced ones.
+            // They count as ordinary waiting appends again, and are sent in their order.
             append.bounced = null;
             waiting.forEach(later -> later.bounced = null);
         }
@@ -145,10 +167,16 @@ public final class AppendQueue {
     }
 
     /**
-     * True if an append may be sent now. It must wait while room is lacking, and while its outcome depends on the
-     * appends in flight. That is so if the last of these finishes the stream, if either append has a sequence, or if
-     * this one expects an end. An append whose expected end is already passed needn't wait, because it is refused
-     * anyway.
+     * True if an append may be sent now. It must wait while room is lacking. It must also wait for the appends in
+     * flight, if their outcome decides whether it is accepted:
+     *
+     * <ul>
+     *   <li>The last append in flight finishes the stream.
+     *   <li>That append or this one has a {@code Stream-Seq}, a text from the writer that must be above all stored
+     *       ones.
+     *   <li>This append is conditional on the stream's last event ({@code expectedEnd}). It needn't wait if it will be
+     *       refused anyway: the stream has a later event already, or doesn't support such conditions.
+     * </ul>
      */
     public boolean maySend(PendingAppend append) {
         // A bounced append waits for the outcome of those in flight: if a later one is stored, it must not be retried.
@@ -205,6 +233,7 @@ public final class AppendQueue {
         return producers.storedBefore(append);
     }
 
+    /** Adds to the bytes that this queue holds of the memory budget, or releases them if negative. */
     private void hold(long difference) {
         heapBytes += difference;
         loop.memory.budget.changed(difference);
@@ -261,11 +290,12 @@ public final class AppendQueue {
         return lowest;
     }
 
-    /** True if no append in flight still expects a response from Redis. */
+    /** True if no append in flight still expects a response from Redis. Only a fence can settle those that are left. */
     public boolean noResponsePending() {
         return inFlight.stream().allMatch(append -> append.decidedByFence);
     }
 
+    /** Records that Redis has stored an append. */
     public void stored(PendingAppend append) {
         producers.stored(append);
         loop.room.stored();
@@ -273,8 +303,8 @@ public final class AppendQueue {
     }
 
     /**
-     * Releases the room in Redis that an append's packs have saved. Their sizes count twice, because Redis's allocator
-     * rounds up.
+     * Corrects the room in Redis that an append has reserved. The reservation was for uncompressed events, and packs
+     * may need less. A pack's size counts twice here, because Redis's allocator rounds up.
      */
     public void packed(PendingAppend append) {
         long packedBytes = 0;
@@ -291,6 +321,9 @@ public final class AppendQueue {
     /**
      * Makes an append wait for room, ahead of all that arrived after it. False if folds can't be expected to make room
      * in time.
+     *
+     * @param full the resource that has no room
+     * @param pauseNs the least time until the next try; above 0 only for a bounced append
      */
     private boolean waitsForRoom(PendingAppend append, RefusalReason full, long pauseNs) {
         if (!mayWaitFor(full, append)) {
@@ -299,8 +332,7 @@ public final class AppendQueue {
         lacking = full;
         retryAtNs = context.clock.monotonicNs() + pauseNs;
         loop.counters.redisWaits.add(full == RefusalReason.REDIS_MEMORY ? 1 : 0);
-        // Keep the order of arrival: take off the appends that stay ahead, insert this one, and put them back. Only a
-        // bounced append has a pause.
+        // Keep the order of arrival: take off the appends that stay ahead, insert this one, and put them back.
         Deque<PendingAppend> earlier = new ArrayDeque<>(0);
         while (!waiting.isEmpty() && isBefore(waiting.element(), append, pauseNs > 0)) {
             earlier.push(waiting.remove());
@@ -312,11 +344,15 @@ public final class AppendQueue {
     }
 
     /**
-     * True if a waiting append stays ahead of one that now begins to wait for room. An append that was sent came before
-     * all unsent ones. An append that waits for room for the first time stays after those that arrived earlier and wait
-     * for room too.
+     * True if {@code waits}, which is in the queue, stays ahead of {@code append}, which has just found no room.
      *
-     * @param wasSent true if {@code append} has just bounced, so that it follows only those that bounced before it
+     * <ul>
+     *   <li>A bounced append was sent, so it came before all unsent ones. Only those that bounced earlier stay ahead.
+     *   <li>An append that was delayed before has just been taken from the front, and goes back there.
+     *   <li>An append that is delayed for the first time goes after the delayed ones that arrived earlier.
+     * </ul>
+     *
+     * @param wasSent true if {@code append} has just bounced
      */
     private static boolean isBefore(PendingAppend waits, PendingAppend append, boolean wasSent) {
         return wasSent
@@ -337,8 +373,8 @@ public final class AppendQueue {
     }
 
     /**
-     * Queues an append for a retry after Redis had no memory for it. False if it must be refused; an import must,
-     * because it has used up its ids.
+     * Queues an append for a retry after Redis had no memory for it. False if it must be refused instead. An import is
+     * always refused: its events bring their own ids, and these count as used now.
      */
     public boolean retryAfterOom(PendingAppend append, Problem refusal) {
         if (append.hasResponse()
@@ -461,7 +497,8 @@ public final class AppendQueue {
     /** The next append that has waited for others of its producer and can be sent now; null if there is none. */
     @Nullable
     public PendingAppend nextReady() {
-        // No append may overtake one that waits until nothing is in flight.
+        // Such an append is sent without passing through `waiting`. It must not overtake a first waiting append that
+        // has bounced, or that maySend() holds back.
         boolean mayOvertake = waiting.isEmpty() || (waiting.element().bounced == null && maySend(waiting.element()));
         return context.published.isReachable && mayOvertake
                 ? producers.nextReady(context.nowMs(), context.clock.monotonicNs())
@@ -483,7 +520,8 @@ public final class AppendQueue {
     public Future<Void> restoreHistory(StripeAppender appender, Position watermark) {
         producers.restoring();
         List<StoredRequest> live = new ArrayList<>();
-        // Without unfolded events the range is empty, and costs no command.
+        // Read the live log above the watermark. If all events are folded, the range is empty, and no command is sent.
+        // With an acceptance window, entry ids may lie above the events' ids, so the live log is always read.
         StripeSnapshot memory = context.stream.snapshot(context.stripe.index());
         Position through = memory.hasWindow() || memory.tail().isAfter(watermark) ? Position.MAX : watermark;
         return context.read(appender, watermark, through, event -> {
@@ -533,6 +571,7 @@ public final class AppendQueue {
      * @param why the cause of the wait, for the error message; empty if unknown
      */
     public void expire(long waitMs, String why) {
+        // If the first append waits for room, the waiting appends get that much more time.
         long roomMs = waiting.isEmpty() || !waiting.element().isDelayed ? 0 : loop.limits.roomMs();
         // Once the pause is over, let the first waiting append try again.
         lacking = context.clock.monotonicNs() - retryAtNs < 0 ? lacking : null;

@@ -30,9 +30,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns ids and ordinals to the events of an append. Also runs the checks that depend on the stream's state: the
- * finish, imported ids, the expected end, and the acceptance window. Reuses or voids the ordinals of appends that
- * weren't stored. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Assigns ids and ordinals to the events of an append. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ *
+ * <p>It first runs the checks that depend on the stream's state. An append is refused if the stream is finished, if it
+ * imports ids that aren't above the last one, if it is conditional on a last event that isn't the last, or if the
+ * acceptance window rejects its events' times.
+ *
+ * <p>Ordinals are assigned before Redis responds, but a missing ordinal would look like a loss. Suppose that append A
+ * has the ordinals 5 and 6, and Redis refuses it:
+ *
+ * <ul>
+ *   <li>If no later append is in flight, the next append gets 5 again.
+ *   <li>If append B is in flight with 7, then 5 and 6 become <i>void</i>. The first event of the next append
+ *       <i>carries</i> that range, which means that the range is stored with the event.
+ * </ul>
  */
 public final class EventNumbering {
     private final StripeContext context;
@@ -45,16 +56,19 @@ public final class EventNumbering {
 
     private long nextOrdinal = 1;
     /**
-     * The number of the stripe's events that share a Redis entry with a later event, because they lie in a pack.
-     * Entries carry this count, so that the two ends of a live log show its number of events. This value includes the
-     * appends in flight. {@link #packedStored} includes only the stored ones, and replaces this value if the others
-     * fail.
+     * The number of the stripe's events, minus the number of its Redis entries. A pack of 10 events is one entry, and
+     * so adds 9. Entries store this running count, so that the first and the last entry of a live log show how many
+     * events it has. This value includes the appends in flight.
      */
     private long packed;
 
+    /** Like {@link #packed}, for the stored appends only. It replaces that value if the appends in flight fail. */
     private long packedStored;
 
-    /** The highest stored value of the sequence by which writers may order their appends; null if none has sent one. */
+    /**
+     * The highest stored {@code Stream-Seq}; null if no writer has sent one. That is an optional text by which writers
+     * order their appends: an append is refused unless its text is above this one.
+     */
     private @Nullable String sequence;
 
     /**
@@ -100,9 +114,10 @@ public final class EventNumbering {
 
     /** True if ids up to this time may be assigned now. */
     private boolean mayMint(long endMs) {
-        // The opening has found a new loss, but the stream's record still has an earlier one. If an event followed now
-        // and the process died, the next opening would give the gap the earlier loss's end. So assign no ids until the
-        // record is written.
+        // The second condition is for a rare case. The opening has found a new loss, and is still writing it to the
+        // stream's record, which has an earlier loss of this stripe. If an event were stored now and the process died,
+        // the next opening would find only the earlier loss in the record, and report the new gap with that loss's end.
+        // So assign no ids until the record is written.
         return reservation.covers(endMs)
                 && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null);
     }
@@ -113,6 +128,8 @@ public final class EventNumbering {
      */
     boolean number(PendingAppend append) {
         if (memory.window() != null && stream.stripes() > 1) {
+            // While ids are ahead of the clock, move this stripe's ids past those of the other stripes, so that events
+            // still sort by arrival.
             memory.frontier().passOtherStripes();
         }
         // The clock is read once, because a second reading could yield ids that aren't reserved.
@@ -127,12 +144,13 @@ public final class EventNumbering {
             return false;
         }
         AcceptanceWindow window = memory.window();
-        // Ids must lie above the frontier. In a plain stream they do, because the frontier is the last id.
+        // New ids must lie above the frontier. With one stripe and no window they always do, because the frontier is
+        // the last id.
         boolean plain = window == null && stream.stripes() == 1;
         long fromMs =
                 plain ? nowMs : Math.max(nowMs, memory.frontier().position().ms() + 1);
-        // The first event carries the ordinals of earlier refused appends, and the last one the highest writer's
-        // sequence.
+        // The append's first event carries the void ordinals that no event has carried yet. Its last event stores the
+        // highest Stream-Seq so far.
         List<OrdinalRange> carried = voided.takeUnwritten();
         List<Event> numbered = new ArrayList<>(append.events.size());
         String highest = WriterOrder.higher(sequence, append.order.sequence());
@@ -140,6 +158,8 @@ public final class EventNumbering {
             Position entry = event.importId() == null
                     ? mint.next(fromMs)
                     : mint.imported(event.importId().position());
+            // `entry` is the id in Redis, by arrival. A window may give the event an earlier id, by the event's own
+            // time.
             Position id = window == null ? entry : window.place(event, entry, stream.settings());
             boolean late = window != null && window.wasLate();
             String reported = numbered.size() == append.events.size() - 1 ? highest : null;
@@ -284,7 +304,8 @@ public final class EventNumbering {
      */
     public void resumed(long lastOrdinal, List<PendingAppend> notStored) {
         reservation.used(mint.last().ms());
-        // Continue after the last stored event, or after the ordinal that was skipped for a loss at the end.
+        // Continue after the last stored event, or after the ordinal that was left free for a loss at the end; see
+        // open().
         nextOrdinal = Math.max(lastOrdinal, memory.losses().freeOrdinal()) + 1;
         packed = packedStored;
         for (PendingAppend append : notStored) {

@@ -18,7 +18,10 @@ import io.vertx.core.Promise;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One append request while a keeper handles it. Owned by the keeper. */
+/**
+ * One append request while a keeper handles it; {@link AppendQueue} describes its way. The keeper may send it to Redis
+ * more than once, and each such <i>try</i> gets new ids. Owned by the keeper.
+ */
 public final class PendingAppend {
     private static final long HEAP_BYTES_AN_EVENT = 200;
     private static final long LIVE_LOG_BYTES_AN_EVENT = 100;
@@ -32,6 +35,7 @@ public final class PendingAppend {
     /** The event that must be the stream's last for this append to succeed; null for no condition. */
     final @Nullable ExpectedEnd expectedEnd;
 
+    /** The writer's further demands on the order of its requests, such as a {@code Stream-Seq}. */
     final WriterOrder order;
     /** True if the last event is the stream's finish. */
     public final boolean finishes;
@@ -51,7 +55,7 @@ public final class PendingAppend {
     /** True once the append has waited for room, or has queued after one that did. */
     boolean isDelayed;
 
-    /** Redis's refusal of the last try, while the append waits for the next one. */
+    /** Redis's out-of-memory refusal of the last try, while the append waits for the next try; otherwise null. */
     @Nullable
     Problem bounced;
 
@@ -65,8 +69,8 @@ public final class PendingAppend {
 
     private Position lowestId = Position.MAX;
     /**
-     * True if no response can settle the outcome any more. Only the entries that Redis holds after the next fence show
-     * whether the append is stored.
+     * True if the append was sent, and no response from Redis will settle its outcome. Only the entries that Redis
+     * holds after the next fence show whether the append is stored.
      */
     public boolean decidedByFence;
     /** True if Redis has refused the append but will take it after a fence. The append isn't stored, and is sent again. */
@@ -74,7 +78,10 @@ public final class PendingAppend {
     /** True from the moment the append is sent to Redis until its outcome is known. */
     boolean inFlight;
 
-    /** The value of {@code stored} if the append fails before it is sent: an earlier try may be stored. */
+    /**
+     * The value of the error response's field {@code stored}, if the append fails before it is sent. It is unknown if
+     * the client has sent the same request before, and that request may be stored.
+     */
     Problem.Stored storedIfDropped = Problem.Stored.NO;
 
     /** True if this is its producer's one request in progress; maintained by {@link ProducerTable}. */

@@ -18,25 +18,28 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes requests with a producer id or an idempotency key exactly-once. Such a request is sent, gets the response of
- * its first try, is refused, or waits. A <i>writer</i> is a producer or a key. Each writer has at most one request in
- * progress until its outcome is known, even if the client has long had a response that the outcome is unknown. The
- * writer's other requests wait in the order of their numbers.
+ * Stores a request with a producer id or an idempotency key exactly once, however often the client sends it. Owned by
+ * the stripe's keeper.
  *
- * <pre>
- *                 nothing under way, next number          acknowledged, or found in Redis
- *   admit ──┬──────────────────────────────> UNDER WAY ───────────────────────────────────> remembered
- *           │                                     │ refused, or not found in Redis
- *           ├──────> response: known, refused     └──────────────────────────────────────> forgotten
- *           │                                                        │ both: the next one that waits
- *           └──────> waits: the same number, the one after it <──────┘ is decided upon
- * </pre>
+ * <p>A <i>writer</i> is a producer or an idempotency key. A producer's requests have an <i>epoch</i>, which rises when
+ * the producer restarts, and a number ({@code seq}) that counts up within the epoch. A key has only one request. The
+ * <i>history</i> ({@link ProducerHistory}) remembers the last stored requests of each writer. It is bounded, and each
+ * writer takes one of its <i>slots</i>.
  *
- * All requests wait until the history has been restored from archive and live log. Owned by the stripe's keeper.
+ * <p>Suppose that a producer's newest stored request is number 7. Then {@link #admit} decides as follows:
  *
- * <p>A producer's requests have an <i>epoch</i>, which rises when the producer restarts, and a number ({@code seq})
- * that counts up within the epoch. The <i>history</i> is the {@link ProducerHistory}: the last stored requests of each
- * writer.
+ * <ul>
+ *   <li>Number 8 is sent, and is now <i>under way</i>. It stays so until the keeper knows its outcome and calls
+ *       {@link #stored} or {@link #notStored}, even if the client has long had a timeout. A writer has at most one
+ *       request under way.
+ *   <li>Number 7 is a retry. It isn't sent, and gets the response of its first try.
+ *   <li>Number 9 is refused, because it skips a number. But if 8 is under way, 9 waits, and so does a retry of 8. When
+ *       the outcome of 8 is known, {@link #nextReady} decides on the waiting requests, in the order of their numbers.
+ *   <li>A request of an older epoch is refused.
+ * </ul>
+ *
+ * <p>After the stripe opens, the first such request makes the keeper restore the history from archive and live log. All
+ * requests of writers wait until that is done.
  */
 final class ProducerTable {
     /** How much of the history from before the opening is known. */
@@ -51,7 +54,7 @@ final class ProducerTable {
         /** The request in progress; null if there is none. */
         @Nullable
         PendingAppend underWay;
-        /** True if nothing was remembered of the writer. */
+        /** True if the history had nothing of the writer when {@link #underWay} began, so that it needs a new slot. */
         boolean isNew;
         /** Requests that wait, by epoch and number; equal ones in the order of their arrival. */
         final List<PendingAppend> waiting = new ArrayList<>();
@@ -72,8 +75,9 @@ final class ProducerTable {
 
     private final ProducerHistory history;
     private final KeeperLimits limits;
+    /** The writers with requests that are under way or waiting. The map's keys come from {@link #writer}. */
     private final Map<Producer, PendingRequests> requestsByProducer = new HashMap<>(2);
-    /** Writers that have a waiting request and none in progress. */
+    /** Writers that have a waiting request and none under way, for {@link #nextReady}. */
     private final Deque<Producer> ready = new ArrayDeque<>(0);
     /** Requests that wait for the history. */
     private final Deque<PendingAppend> awaitingHistory = new ArrayDeque<>(0);
@@ -83,6 +87,8 @@ final class ProducerTable {
     /** Earliest monotonic time for the next attempt to restore the history. */
     private long restoreAtNs = Long.MIN_VALUE;
 
+    // The numbers of keys and of new producers with a request under way. Each will need a slot if its request is
+    // stored, so they count as taken slots already.
     private int keysUnderWay;
     private int newProducersUnderWay;
 
@@ -102,7 +108,7 @@ final class ProducerTable {
         return Objects.requireNonNull(append.request, "request of a producer");
     }
 
-    /** The writer of a request: its producer without a number. */
+    /** The writer of a request: its idempotency key, or its producer with epoch and number set to 0. */
     private static Producer writer(PendingAppend append) {
         Producer producer = request(append).producer();
         return producer.isIdempotencyKey() ? producer : new Producer(producer.id(), 0, 0);
@@ -232,8 +238,9 @@ final class ProducerTable {
             return true;
         } else {
             StoredRequest first = known.find(producer.seq());
-            // A retry that is too old to be remembered can't get its ids. With countsFromZero(), the writer's protocol
-            // never repeats them, so every retry gets the same refusal.
+            // The request is a retry. If it is too old to be remembered, its ids are unknown, and it is refused as
+            // expired. With countsFromZero(), the client's protocol needs no ids for a retry, so every retry gets that
+            // response.
             if (first == null || append.order.countsFromZero()) {
                 append.fail(Refusals.expired(producer, known.oldestSeq(), newest));
             } else {
@@ -245,7 +252,7 @@ final class ProducerTable {
 
     /** Decides on the request of a writer that isn't remembered, and so needs a slot in the history. */
     private boolean decideNew(PendingAppend append, long nowMs) {
-        // An unknown producer may usually begin at any number. Some protocols demand 0.
+        // An unknown producer may usually begin at any number. With countsFromZero(), its protocol demands 0.
         if (append.order.countsFromZero() && request(append).producer().seq() > 0) {
             append.fail(Refusals.gap(request(append).producer(), 0));
             return false;
@@ -378,7 +385,10 @@ final class ProducerTable {
         return requestsByProducer.isEmpty() && waiting == 0;
     }
 
-    /** True if an earlier try of the same request may be stored, because it is remembered, or its outcome or the history isn't known. */
+    /**
+     * True if an earlier try of the same request may be stored. That is so if the history isn't restored yet, if the
+     * history has that number or a later one, or if an earlier try is under way.
+     */
     boolean mayBeStored(PendingAppend append) {
         if (append.request == null) {
             return false;
@@ -400,14 +410,15 @@ final class ProducerTable {
         return known != null && known.epoch() == producer.epoch() && producer.seq() <= known.newestSeq();
     }
 
-    /** The value of {@code stored} for an append that wasn't sent. */
+    /** The value of the error response's field {@code stored}, for an append that wasn't sent. */
     Stored storedBefore(PendingAppend append) {
         return mayBeStored(append) ? Stored.UNKNOWN : Stored.NO;
     }
 
     /**
-     * Fails the requests that have waited too long. They wait for the history as long as for a stripe to open.
+     * Fails the requests that have waited too long.
      *
+     * @param openMs longest time that a request waits for the history
      * @param waitMs longest time that a request waits for others of its producer
      */
     void expire(long openMs, long waitMs, long nowNs) {

@@ -12,6 +12,7 @@ import java.util.Set;
  * and {@code expected_seq}.
  */
 public final class Refusals {
+    /** The refusals that depend on the stream's last event, or on a producer's last request. */
     private static final Set<Kind> OF_THE_END = Set.of(Kind.PRECONDITION_FAILED, Kind.SEQ_GAP, Kind.SEQ_EXPIRED);
 
     private Refusals() {}

@@ -9,9 +9,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The remembered requests of one writer. For a producer, these are the last ones of one epoch, in the order of their
- * numbers; for an idempotency key, the newest. They are rows in one array, because a fleet has millions, and the
- * garbage collector would otherwise visit eight objects for each. One thread.
+ * The remembered requests of one writer, which is a producer or an idempotency key. For a producer, these are the last
+ * requests of one epoch, in the order of their numbers; for a key, the newest. They are rows in one array, because a
+ * server may remember millions, and the garbage collector would otherwise visit eight objects for each. One thread.
  */
 final class WriterRequests {
     // The columns of a row.
@@ -34,7 +34,10 @@ final class WriterRequests {
     private long epoch;
     private int size;
     private long[] rows = new long[WIDTH];
-    /** By row, the ids of requests that aren't consecutive; null until there is such a request. */
+    /**
+     * A row has room only for the first id and the number of events, which describes consecutive ids. For a request
+     * whose ids aren't consecutive, this array has the ids, by row. Null until there is such a request.
+     */
     private @Nullable RequestIds @Nullable [] severalRuns;
 
     WriterRequests(String id) {

@@ -9,12 +9,20 @@ import org.jspecify.annotations.Nullable;
  * Redis's disk. All keepers of a shard share one budget. A stripe that takes much is refused first, so others still
  * find room. Any thread.
  *
- * <p>The server's memory is shared with the other shards of the process. It holds events, and appends in progress. The
- * last eighth is a reserve, and memory is freed as soon as the reserve is touched. In the second half of the reserve, a
- * stripe may hold at most as much as is still free.
+ * <p>The server's memory holds events, and appends in progress. It is shared with the other shards of the process,
+ * through the {@link MemoryPool}. Its last eighth is a <i>reserve</i>. With a {@code memory.max} of 800 MB:
  *
- * <p>Redis and the disk are checked periodically. Between two checks of Redis, a stripe may add at most as much as is
- * still free. Redis exits when it can't write its append-only file, so appends are refused before the disk is full.
+ * <ul>
+ *   <li>Up to 700 MB, all appends have room.
+ *   <li>Above 700 MB, {@link MemoryEviction} releases events. Appends still have room.
+ *   <li>Above 750 MB, a stripe may hold at most as much as is still free. With 770 MB in use, an append has room only
+ *       if its stripe then holds at most 30 MB.
+ * </ul>
+ *
+ * <p>A periodic job checks Redis and the disk, and reports their free bytes. Until the next check, appends are
+ * subtracted from these numbers. A stripe may add at most as much to Redis as is still free: if the check found 100 MB,
+ * a single busy stripe is refused after 50 MB. Redis exits when it can't write its append-only file, so appends are
+ * refused before the disk is full.
  */
 public final class MemoryBudget {
     /** The reserve is {@code memory.max} divided by this. */
@@ -23,11 +31,14 @@ public final class MemoryBudget {
     /** Appends that wait for room may take {@code memory.max} divided by this. */
     private static final int WAITING_PART = 2;
 
-    /** Bytes in memory above which unread events are always kept compressed. */
+    /** Once memory holds more bytes than this, unread events are kept compressed; see {@link #isWorthPacking}. */
     private static final long UNPACKED_BYTES_MAX = 8 << 20;
-    /** Folded events are released early once the streams' own objects take more than the heap divided by this. */
+    /**
+     * The streams' own objects may take the heap divided by this. Beyond that, events must give way; see
+     * {@link #bytesOverHeapShare}.
+     */
     private static final int STREAMS_PART = 8;
-    /** Folded events may keep {@code memory.max} divided by this, however many streams there are. */
+    /** Events may always take {@code memory.max} divided by this, however many streams there are. */
     private static final int KEPT_PART = 8;
 
     /** Bytes that a stripe may always try to add to Redis: Redis itself decides then. */
@@ -35,7 +46,10 @@ public final class MemoryBudget {
 
     /** The bytes that one stripe has added to Redis since the last check. Owned by the stripe's keeper. */
     public static final class Share {
-        /** Identifies the check of Redis that {@link #added} counts from: it is that check's counter of free bytes. */
+        /**
+         * The {@link MemoryBudget#redisLeft} at the stripe's last append. Another object there means that Redis was
+         * checked since, and {@link #added} starts again at 0.
+         */
         private @Nullable AtomicLong check;
 
         private long added;
@@ -60,6 +74,7 @@ public final class MemoryBudget {
 
     private volatile AtomicLong diskLeft = room(Long.MAX_VALUE);
     private volatile String diskTrouble = "";
+    /** See {@link #setRedisRoom}. */
     private volatile long provisionalBytesMax = Long.MAX_VALUE;
 
     public MemoryBudget(long bytesMax) {
@@ -74,6 +89,7 @@ public final class MemoryBudget {
 
     // ---- our memory ----
 
+    /** Records that this shard holds {@code difference} more bytes of the server's memory, or fewer if negative. */
     public void changed(long difference) {
         bytes.addAndGet(difference);
     }
@@ -97,19 +113,19 @@ public final class MemoryBudget {
         return bytes.get() + pool.bytesBesides(bytes);
     }
 
-    /** Free bytes; 0 if the bound is exceeded. */
+    /** Free bytes; 0 if {@code memory.max} is exceeded. */
     long left() {
         return Math.max(0, bytesMax - bytes());
     }
 
     /**
-     * True if a stripe that already holds {@code held} bytes may take {@code more}. An append of more than half the
-     * bound is admitted when half of the bound is free, because otherwise it would never fit.
+     * True if a stripe that already holds {@code held} bytes may take {@code more}. An append of more than half of
+     * {@code memory.max} would never fit by the usual rules, so it is admitted when half is free.
      */
     public boolean hasRoomFor(long more, long held) {
         long now = bytes();
         // Three ways to fit: half of the reserve stays free, the stripe holds no more than is free, or the append is
-        // huge. Example with a bound of 800 and 770 in use: only a stripe with at most 30 in all gets room.
+        // huge.
         return now + more <= bytesMax - reserve / 2
                 || held + more <= bytesMax - now
                 || (more > bytesMax / 2 && now <= bytesMax / 2);
@@ -152,13 +168,16 @@ public final class MemoryBudget {
      * Otherwise streams and events together would leave the garbage collector too little free heap.
      */
     long bytesOverHeapShare() {
-        // `crowding` is the amount by which the streams' objects exceed their part of the heap. It lowers the bound for
-        // events, but not below the part that they may always keep.
+        // Example with a heap of 800 MB and a memory.max of 200 MB: the streams' objects may take 100 MB. If they take
+        // 130 MB, `crowding` is 30 MB, and events may take only 170 MB. They may always take 25 MB.
         long crowding = StreamCount.sum(pool.streams) - StreamCount.HEAP_BYTES / STREAMS_PART;
         return crowding <= 0 ? 0 : bytes() - Math.max(bytesMax / KEPT_PART, bytesMax - crowding);
     }
 
-    /** Asks all keepers to make room for an append that was refused. No append needs more than half of the bound to be free. */
+    /**
+     * Asks all keepers to free {@code more} bytes for the retry of an append that found no room. The amount is capped,
+     * because {@link #hasRoomFor} admits a huge append when half of {@code memory.max} is free.
+     */
     void want(long more, long nowNs) {
         pool.want(Math.min(more, bytesMax / 2), nowNs);
     }
@@ -174,8 +193,9 @@ public final class MemoryBudget {
      * Sets the result of a check of Redis's memory.
      *
      * @param leftBytes bytes until Redis is nearly full; {@link Long#MAX_VALUE} if there is no limit
-     * @param provisionalMax the maximum number of bytes of a stripe's provisional events; below {@link Long#MAX_VALUE}
-     *     if they must become final early, because nothing else can be trimmed
+     * @param provisionalMax the most bytes that a stripe's provisional events may take; usually {@link Long#MAX_VALUE}.
+     *     Provisional events can't be folded or trimmed. So if nothing else can be trimmed from Redis, a lower value
+     *     makes them final early
      */
     public void setRedisRoom(long leftBytes, long provisionalMax) {
         redisLeft = room(leftBytes);

@@ -11,19 +11,30 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees memory of one keeper's stripes when all keepers together hold too much. Runs on the keeper's event loop.
+ * Frees memory of one keeper's stripes when all keepers together hold too much, as the {@link MemoryBudget} decides.
+ * That happens at each tick of the keeper, and when an append finds no room. Runs on the keeper's event loop.
  *
- * <p>Events are released in this order. First, the second copies that are held for followers. Then folded events, the
- * oldest of all stripes first, even if tails need them. Then sealed events that aren't folded yet, because Redis still
- * has them. If that isn't enough, provisional events become final early in the stripes that hold most, so that they can
- * be folded and released.
+ * <p>Memory is freed in this order, until there is enough:
+ *
+ * <ol>
+ *   <li>A stripe with an acceptance window keeps its newest events a second time, in the order of arrival, for
+ *       followers. These copies are released for the events that are final.
+ *   <li>The cached tails of idle streams ({@link IdleTails}).
+ *   <li>Folded events, the oldest of all stripes first. Reads then get them from the archive.
+ *   <li>Sealed events that aren't folded yet. Redis still has them.
+ *   <li>Provisional events can't be released. So in the stripes that hold most of them, they become final early, and
+ *       can then be folded and released.
+ * </ol>
+ *
+ * <p>With very many streams, steps 2 and 3 also run to leave enough of the heap for the streams' own objects; see
+ * {@link MemoryBudget#bytesOverHeapShare}.
  */
 public final class MemoryEviction {
     /** Pause after an attempt that freed nothing, because an attempt is expensive with many stripes. */
     private static final long FRUITLESS_NS = 20_000_000;
     /**
-     * Pause after an attempt that found too few folded events to make room for the streams' objects. No append waits
-     * for that room.
+     * Pause after an attempt that found too few folded events to make room for the streams' own objects. It can be
+     * long, because no append waits for that room.
      */
     private static final long UNFOLDED_NS = 1_000_000_000;
 
@@ -37,6 +48,7 @@ public final class MemoryEviction {
      */
     public record Oldest(long ms, long number, StripeMemory memory) {}
 
+    /** The stripes that have sealed chunks, the one with the oldest chunk first. */
     private final NavigableSet<Oldest> sealed =
             new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
 
@@ -48,11 +60,12 @@ public final class MemoryEviction {
     /** Heap bytes of this keeper's events. */
     private long bytes;
 
-    /** End of the pause of {@link #FRUITLESS_NS}. {@link #crowdedNotBeforeNs} is that of {@link #UNFOLDED_NS}. */
+    /** Monotonic time before which {@link #free} does nothing; see {@link #FRUITLESS_NS}. */
     private long notBeforeNs;
 
+    /** Monotonic time before which {@link #freeFolded} does nothing; see {@link #UNFOLDED_NS}. */
     private long crowdedNotBeforeNs;
-    /** True if an append was refused since the last tick. */
+    /** True if an append has found no room since the last tick. */
     private boolean refused;
     /** Maximum number of bytes that the provisional events of a stripe may take now. */
     private long provisionalBytesMax = Long.MAX_VALUE;
@@ -109,7 +122,7 @@ public final class MemoryEviction {
         return hasRoom;
     }
 
-    /** Frees this keeper's share of the bytes that all keepers together hold too many. */
+    /** Frees this keeper's part of the surplus: the bytes by which all keepers together hold too much. */
     public void tick() {
         long surplus = budget.surplus(budget.wanted(clock.monotonicNs()));
         free(shareOf(surplus));
@@ -131,6 +144,7 @@ public final class MemoryEviction {
                 : (long) Math.ceil((double) surplus * bytes / Math.max(bytes, budget.bytes()));
     }
 
+    /** Releases cached tails and folded events, to leave room for the streams' own objects. */
     private void freeFolded(long wanted) {
         if (wanted > 0
                 && clock.monotonicNs() >= crowdedNotBeforeNs
@@ -147,6 +161,7 @@ public final class MemoryEviction {
         return provisionalBytesMax;
     }
 
+    /** Runs steps 1 to 4 of the class comment, to free {@code wanted} bytes. */
     private void free(long wanted) {
         if (wanted <= 0 || clock.monotonicNs() < notBeforeNs) {
             return;
@@ -162,11 +177,16 @@ public final class MemoryEviction {
         }
     }
 
-    /** Releases the oldest chunks of all stripes; returns their bytes. */
+    /**
+     * Releases cached tails, and then the oldest chunks of all stripes. Returns the freed bytes.
+     *
+     * @param unfoldedToo true if sealed chunks that aren't folded yet may be released too
+     */
     private long freeOldest(long wanted, boolean unfoldedToo) {
         long freed = idleTails.free(wanted);
         Oldest at = sealed.isEmpty() ? null : sealed.first();
         while (at != null && freed < wanted) {
+            // Skip a stripe that has no chunk to release.
             if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
                 Oldest next = sealed.higher(at);
                 // Release this stripe's chunks only up to the time of the next stripe's oldest chunk, so that the

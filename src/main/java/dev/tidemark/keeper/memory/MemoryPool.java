@@ -26,13 +26,17 @@ public final class MemoryPool {
     /** The memory for readers and consumers, in addition to {@code memory.max}. */
     public final ClientMemory clients;
 
-    /** For each shard, a call that counts the pending events of its groups, also of those that nobody has used since the start. */
+    /**
+     * For each shard, a call that counts the pending events of its groups, even of groups that nobody has used since
+     * the start. The keepers don't use this set; the shards' groups do.
+     */
     public final Set<Supplier<Future<Void>>> groupCounts = new CopyOnWriteArraySet<>();
 
     /** For each shard, the estimated heap bytes of its streams' objects. */
     public final Set<AtomicLong> streams = new CopyOnWriteArraySet<>();
 
-    // Guarded by this object.
+    // The bytes that keepers should keep free for the retry of a refused append, and until when. Guarded by this
+    // object.
     private long wanted;
     private long wantedUntilNs;
 
