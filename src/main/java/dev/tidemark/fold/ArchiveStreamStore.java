@@ -244,7 +244,9 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
 
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
-        // Close the old archive, rename its folder to that of `history`, and create the folder of `next`.
+        // An adopted key was deleted and created anew. The events so far become the read-only stream `history`, and the
+        // empty stream `next` gets the old name. So close the old archive, rename its folder to that of `history`, and
+        // create the folder of `next`.
         return written(from, () -> {
             archive.verify(from);
             archive.release(from.id());

@@ -26,7 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the sealed events of one stream from the live log to the archive, and then trims the live log. One cycle has these steps:
+ * Moves the sealed events of one stream from the live log to the archive, and then trims the live log. Runs on one lane
+ * of the {@link FoldWorkers}, where calls to the archive may block. The state of each stream is in its
+ * {@link StreamFold}. One cycle has these steps, and repeats 1 to 6 for each slice:
  *
  * <pre>
  *   0 verify  that the files on disk are still those that were written
@@ -39,22 +41,26 @@ import org.slf4j.LoggerFactory;
  *   7 trim    the entries that exceed retention, never above W, and never above the safe mark
  * </pre>
  *
- * An event is trimmed only after it is archived and fsynced. So readers always find each event in at least one of the two
- * places.
+ * <p>An event is trimmed only after it is archived and fsynced. So readers always find each event in at least one of
+ * the two places. The safe mark is a limit only with the setting {@code tier.required}, by which an event must also be
+ * uploaded before its trim.
  *
- * <p>Any error in steps 0 to 5 ends the cycle before anything is trimmed, and the cycle is tried again later. A kill at any step loses
- * nothing: at the next start W is read from the archive itself, and the rest is folded again.
+ * <p>Any error in steps 0 to 5 ends the cycle before anything is trimmed, and the cycle is tried again later. A kill at
+ * any step loses nothing: at the next start W is read from the archive itself, and the rest is folded again.
  *
- * <p>If ordinals are missing in step 2, Redis is searched a second time. Events that neither memory nor Redis has are recorded as lost, and
- * the fold goes on. Runs on one of the {@link FoldWorkers}, which the archive's calls block.
+ * <p>A stream folds only a few slices, its <i>turn</i>, before the lane serves the next stream. A further cycle then
+ * continues the work.
  *
- * <p>The <i>safe mark</i> is the position up to which a required tier has the stream. A <i>turn</i> is the few slices
- * that a stream may fold before the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has
- * the event, or a record that the ordinal is void or lost. A <i>hole</i> is a run of missing ordinals.
+ * <p>Two cases are rare:
  *
- * <p>If archive files are lost while the server runs, the archive's readable part ends below W. The fold is then
- * <i>refolding</i>: it searches memory and Redis for the lost events, and archives them again. So the code works from
- * {@code readableThrough()}, which otherwise equals W.
+ * <ul>
+ *   <li>Ordinals are missing in step 2. Redis is then searched a second time. If the events aren't found, the archive
+ *       gets a <i>record</i> that their ordinals are void or lost, and the fold goes on. The archive <i>accounts
+ *       for</i> an ordinal if it has the event, or such a record.
+ *   <li>Archive files are lost while the server runs. W stays, but the archive's readable part ends below W. The fold
+ *       is then <i>refolding</i>: it searches memory and Redis for the events in between, and archives them again. That
+ *       is why the code works from {@code readableThrough()}, which otherwise equals W.
+ * </ul>
  */
 class FoldCycle {
     private static final Logger LOG = LoggerFactory.getLogger(FoldCycle.class);
@@ -172,10 +178,10 @@ class FoldCycle {
             if (check.hasLost()) {
                 return reread(fold, slices);
             }
-            // If memory lacks some unfolded events, the slice came from Redis. There, one stripe may have lost its next
-            // events. The slice shows no hole then, because that stripe's part simply ends early. But the other
-            // stripes' events would move W past the lost ones, and readers would miss the gap. So check the later
-            // entries first.
+            // The slice has no hole, but with several stripes it may hide one. If the slice came from Redis, one stripe
+            // may have lost its next events there. Example: stripe 0 has lost its event at 10 s, and its next one is at
+            // 20 s. A slice that ends at 15 s looks complete, but would move W past the lost event, and readers would
+            // miss the gap. So check the entries after the slice first.
             boolean mayPassHole =
                     fold.stream.stripes() > 1 && !fold.stream.snapshot().covers(fold.archive.readableThrough());
             return mayPassHole ? lookAhead(fold, slices) : write(fold, slices, check);
@@ -183,8 +189,8 @@ class FoldCycle {
     }
 
     /**
-     * Ends the search for the events of lost archive files, once memory and live log have no more of them. The events
-     * that weren't found are archived as lost, before any newer event.
+     * Ends the refolding, once memory and live log have no more events of the lost files. The events that weren't found
+     * are archived as lost, before any newer event. Returns true, so that the cycle continues with the newer events.
      */
     Future<Boolean> endSearch(StreamFold fold) {
         // The range of the lost files in which no event was found.
@@ -221,8 +227,8 @@ class FoldCycle {
     }
 
     /**
-     * Archives the losses at the end of an adopted stream, which no later event would bring into the archive. Waits
-     * until all events are archived. Returns false if nothing was written.
+     * Archives the losses at the end of an adopted stream. Other losses are archived with the next event, but none may
+     * come here. Does nothing while events are still unfolded. Returns false if nothing was written.
      */
     private boolean foldLossesAtEnd(StreamFold fold) {
         StreamSnapshot memory = fold.stream.snapshot();
@@ -272,8 +278,8 @@ class FoldCycle {
     }
 
     /**
-     * Cuts the slice at {@code through}, and at the archive's next boundary: a slice never spans two roll files. During
-     * the search for the events of lost files, the slice also ends at the old W.
+     * Cuts the slice at {@code through}, and at the end of its roll file, because a slice never spans two files. While
+     * refolding, the slice also ends at the W from before the files were lost.
      */
     private static List<Slice> cut(StreamFold fold, List<Slice> slices, Position through) {
         if (slices.isEmpty()) {
@@ -312,8 +318,8 @@ class FoldCycle {
             pages.add(reader.range(fold.stream.stripe(s), last, Position.MAX, LOOK_AHEAD));
         }
         return Future.join(pages).compose(read -> {
-            // Collect the void ordinals that later events carry, in memory or in Redis. aboveAll() gives one slice for
-            // each event.
+            // Collect the ordinals that later events, in memory or in Redis, mark as void. aboveAll() returns each
+            // event as a slice of its own, so from() is that event's index.
             List<OrdinalSet> refused = new ArrayList<>();
             for (int s = 0; s < memory.size(); s++) {
                 OrdinalSet carried = new OrdinalSet();
@@ -332,7 +338,8 @@ class FoldCycle {
                             s, memory.get(s), pages.get(s).result().events()));
                 }
             }
-            // Check once more after the report. The records then get the ends that the keepers have listed for readers.
+            // Build the check again after the report. It then finds these losses in the keepers' lists, so that the
+            // archive's records get the same ends as the gaps that readers see.
             return report(fold, found).compose(reported -> write(fold, slices, new SliceCheck(fold, slices, refused)));
         });
     }
@@ -376,6 +383,7 @@ class FoldCycle {
         return fold.force().map(forced -> publish(fold, slices, check)).andThen(ended -> fold.forced());
     }
 
+    /** Steps 5 and 6: publishes the new W to readers and keepers, and copies it to Redis. Always returns true. */
     private boolean publish(StreamFold fold, List<Slice> slices, SliceCheck check) {
         fold.archive.publish(check.last());
         fold.producers().published();
@@ -404,9 +412,11 @@ class FoldCycle {
     }
 
     /**
-     * Copies W to Redis. Only one copy runs at a time, so that an older value never overwrites a newer one. If W
-     * changes meanwhile, another copy follows. With a required tier the value is capped at the safe mark, because a
-     * successor with an empty disk must fold everything above that mark again.
+     * Step 6: copies W, the seam between archive and live log, to Redis. Only one copy runs at a time, so that an older
+     * value never overwrites a newer one. If W changes meanwhile, another copy follows.
+     *
+     * <p>The value is capped at the safe mark. A later server with an empty disk gets only the tier's events, and must
+     * fold everything above that mark again.
      */
     void copySeam(StreamFold fold) {
         Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
@@ -430,15 +440,17 @@ class FoldCycle {
         TrimBounds.Bounds wanted = new TrimBounds.Bounds(
                 kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
         if (fold.state() == StreamFold.State.OUT_OF_TURN) {
-            // The cycle gave up its turn to wait for a shared fsync. Trim only within a turn, because the turns limit
-            // how many trims and their reads run at once.
+            // A young stream shares its fsync with other streams, and has given up its turn while it waited. Trim only
+            // within a turn, because the turns limit how many trims and their reads run at once. So queue the stream
+            // again if a trim may be due.
             if (mayTrim(fold, wanted)) {
                 fold.askForAnotherTurn();
             }
             return Future.succeededFuture();
         }
-        // First index older events, if that is needed to find the trim's position. That happens a page at a time. While
-        // mayIndexMore is true, another round of indexing and trimming follows.
+        // A limit such as "keep 1,000 events" is turned into a position with the TrimIndex. That index may lack events
+        // that an earlier process has folded, so learn() first adds a page of them. If it returns true, there may be
+        // more pages, and this method runs again after the trim.
         return loadLiveLog(fold).compose(known -> trims.learn(fold, wanted)).compose(mayIndexMore -> {
             Position below = trimBelow(fold, wanted);
             if (!fold.hasLiveBelow(below)) {
@@ -462,11 +474,13 @@ class FoldCycle {
     }
 
     /**
-     * True if a trim may be due. False if the live log is within its bounds. Also false if it only exceeds the age
-     * limit and the fold isn't urgent, because retention batches the trims by age.
+     * True if a trim may be due, so that another turn is worthwhile. If the live log only exceeds its age limit, that
+     * counts only for an urgent fold ({@link StreamFold#isUrgent}). Otherwise retention requests such trims later, in
+     * batches.
      */
     private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
-        // The third condition: the live log has more events than it should keep.
+        // Line by line: the live log's start is unknown; there is a limit in bytes, which isn't checked here; the live
+        // log has too many events; its first entry is too old.
         return !fold.knowsLiveLog()
                 || wanted.keepBytes() < Long.MAX_VALUE
                 || fold.stream.snapshot().lastOrdinal() - wanted.keepEvents() > fold.liveFloorOrdinal()

@@ -10,9 +10,9 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which stream a lane folds next. Urgent streams, for which a caller other than retention waits, come first.
- * Among equals, the stream with the oldest unfolded event wins. A stream that needs several turns is queued again after
- * each turn, as if its events were new. Owned by one lane.
+ * Decides which stream a lane folds next. Urgent streams, for which a caller of {@link FoldWorkers#foldAll} waits, come
+ * first. Among equals, the stream with the oldest unfolded event wins. A stream that needs several turns is queued
+ * again after each turn, as if its events were new. Owned by one lane.
  *
  * <p>A <i>turn</i> is the few slices that a stream may fold before the lane serves the next stream.
  */
@@ -34,6 +34,11 @@ final class FoldQueue {
     /**
      * An entry of the queue. A stream may have several. The first one gives the stream its turn, and the others are
      * skipped unless the stream is queued again.
+     *
+     * @param watermark the archive's end when the entry was added
+     * @param sinceMs the time of the oldest unfolded event, by which entries are sorted; {@link Long#MAX_VALUE} if the
+     *     stream has nothing to fold, and is queued only for a trim
+     * @param number counts the entries, so that equal ones keep their order
      */
     private record Entry(StreamFold fold, boolean urgent, Position watermark, long sinceMs, long number) {
         boolean isQueued() {

@@ -35,13 +35,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One lane of the fold: a worker verticle that runs one task at a time. Owns the archives, watermarks and trims of the
- * streams that {@link FoldWorkers} assigns to it. A stream folds only a few slices in one turn, so that memory stays
- * bounded and no stream starves another.
+ * One lane of the fold: a Vert.x worker that runs one task at a time, and may block. Owns the archives, watermarks and
+ * trims of the streams that {@link FoldWorkers} assigns to it. The methods without a comment implement the calls of
+ * that class.
+ *
+ * <p>The usual path of a fold:
+ *
+ * <ol>
+ *   <li>{@link #join} notes the caller in the stream's {@link StreamFold}, and puts the stream into the
+ *       {@link FoldQueue}.
+ *   <li>{@link #startNext} gives the first stream its <i>turn</i>, and runs a {@link FoldCycle}. Only one stream has
+ *       its turn at a time. A turn has only a few slices, so that memory stays bounded and no stream starves another.
+ *   <li>{@link #ended} responds to the callers, or queues the stream again if it has more to fold.
+ * </ol>
+ *
+ * <p>A cycle gives up its turn early if it only waits: for a trim in Redis ({@link #leave}), or for an fsync that young
+ * streams share ({@link #awaitOutside}). All other work on a stream's archive runs on the lane too, between two cycles
+ * or two slices.
  */
 final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private static final Logger LOG = LoggerFactory.getLogger(FoldVerticle.class);
+    /** The pause before a failed fold is tried again doubles with each failure, between this value and the next. */
     private static final long BACKOFF_NS_MIN = 200_000_000;
+
     private static final long BACKOFF_NS_MAX = 5_000_000_000L;
     private static final long TRIM_RETRY_NS = 1_000_000_000L;
 
@@ -68,6 +84,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     /** Streams whose cycles only wait for Redis to trim. They have given up their turn, so other streams can fold. */
     private final Set<StreamFold> trimming = new HashSet<>();
 
+    /** Maximum size of {@link #trimming}. Beyond that, a cycle keeps its turn during its trim. */
     private final int trimsMax;
 
     /** True while {@link #startNext} runs its loop. */
@@ -117,10 +134,14 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return onFold(promise -> join(of(stream), promise, false));
     }
 
+    /**
+     * Seals all events up to the frontier, and folds them. This fold is <i>urgent</i>: it goes before ordinary ones.
+     */
     Future<Position> foldAll(LiveStream stream) {
         return ports.keepers().seal(stream).compose(frontier -> onFold(promise -> join(of(stream), promise, true)));
     }
 
+    /** Copies the stream's W to Redis again. */
     void copySeam(LiveStream stream) {
         post(() -> {
             StreamFold fold = folds.get(stream.id());
@@ -135,11 +156,13 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return fold == null ? FoldStatus.NONE : fold.status();
     }
 
+    /** Reads where a stripe ends in the archive, for the keeper that opens the stripe. */
     Future<Archived> recover(LiveStream stream, int stripe) {
         return betweenSlices(
                 stream, () -> ArchivedStripes.archived(stream, ports.archives().apply(stream.id()), stripe));
     }
 
+    /** Reads Redis's copy of the stream's W. */
     Future<Position> copiedSeam(LiveStream stream) {
         return ports.trimmer().copiedSeam(stream.id());
     }
@@ -167,6 +190,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return betweenSlices(stream, () -> of(stream).producers().requests(stripe));
     }
 
+    /** Runs blocking work on the lane, at a moment when no slice of the stream is appended but not yet published. */
     private <T> Future<T> betweenSlices(LiveStream stream, Callable<T> work) {
         return onFold(promise -> {
             StreamFold fold = folds.get(stream.id());
@@ -197,6 +221,10 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         return exclusively(stream.id(), () -> pruneNow(stream, olderThan, bytesMax));
     }
 
+    /**
+     * Removes old archive files, and returns what {@code Folds.prune} describes. Files stay if an opening, the tier or
+     * a collection still needs their events.
+     */
     private Position pruneNow(LiveStream stream, Position olderThan, long bytesMax) {
         if (stopped || stream.isDeleted()) {
             return Position.MAX;
@@ -306,6 +334,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
         }
     }
 
+    /** Runs one cycle of a stream that has got its turn. Opens the stream first, if necessary. */
     private void start(StreamFold fold) {
         fold.beginTurn(TURN_SLICES);
         long beganNs = clock.monotonicNs();
@@ -427,6 +456,7 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
 
     // ---- onto the fold's thread ----
 
+    /** Runs a task on the lane. The task completes the promise, and the result arrives on the caller's context. */
     private <T> Future<T> onFold(Consumer<Promise<T>> task) {
         Promise<T> promise = callers.promise();
         boolean posted = post(() -> {

@@ -68,7 +68,10 @@ public final class FoldWorkers implements Folds, ArchivedState {
         lanes.forEach(FoldVerticle::end);
     }
 
-    /** Copies the seam of a stream to Redis again, because the tier has more of the stream now. */
+    /**
+     * Copies a stream's W to Redis again after an upload. The copy is capped at the safe mark, which the upload has
+     * raised.
+     */
     public void copySeam(LiveStream stream) {
         of(stream.id()).copySeam(stream);
     }

@@ -23,7 +23,9 @@ import org.slf4j.LoggerFactory;
  * {"began":47,"owed":"1718000000123-4","uncounted_after":"1718000000100-0","may_go_on":true}
  * </pre>
  *
- * <p>The fields are those of {@link AdoptedKeyState}, which explains them.
+ * <p>{@code began} is the ordinal before the stream's first entry. {@code owed} is an entry that the key had, and that
+ * is lost if neither the archive nor Redis has it. Entries above {@code uncounted_after} may have been deleted without
+ * being counted yet. {@code may_go_on} is true if readers may have got entries above {@code owed}.
  */
 final class KeyStateFile {
     private static final Logger LOG = LoggerFactory.getLogger(KeyStateFile.class);

@@ -15,18 +15,24 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Step 2 of a fold. Checks that ids rise and lie above W. Also checks that each ordinal that should be archived with the slice is accounted
- * for: by an event, as refused, or as lost.
+ * Step 2 of a fold: checks a slice before it is written. Ids must rise and lie above W, and no ordinal may be left out
+ * without explanation. The constructor does the work, and changes nothing outside this object.
  *
- * <p>An event's id is never above its entry id. So if an entry id lies at or below the end of the slice, all earlier arrivals of the stripe
- * have ids at or below that end, too. They must be in this slice or an earlier one, or they are missing.
- *
- * <p>A <i>hole</i> is a run of ordinals whose events are lost. The <i>free ordinal</i> is one that a stripe skips when
- * it opens, to stand for a possible loss. The fold is <i>refolding</i> while it searches for the events of lost archive
- * files.
+ * <p>The archive <i>accounts for</i> an ordinal if it has the event, or a <i>record</i> that the ordinal is void or
+ * lost. An ordinal is <i>due</i> if the archive must account for it once this slice is written. The check yields a
+ * record for each run of due ordinals that has no event. Each record is a {@link Loss}, of the kind {@code VOID} if the
+ * append was refused, and usually of the kind {@code HOLE} if the events are lost.
  *
  * <p>Example for one stripe: the archive accounts for the ordinals up to 4, and the slice has 5, 6 and 9. Then 7 and 8
  * are due. If event 9 marks 7 as void, the check yields two records: 7 is void, and 8 is lost.
+ *
+ * <p>With an acceptance window, event 9 may have been sorted before 7 and 8, which then come in a later slice. So 7 and
+ * 8 are due only if the entry id of 9, its arrival, lies at or below the slice's end. They arrived even earlier, and an
+ * event's id is never above its entry id. So they can't lie after the slice.
+ *
+ * <p>The <i>free ordinal</i> is one that a stripe skips when it opens, to stand for an unknown number of events that
+ * are lost at its end. The fold is <i>refolding</i> while it archives the events of lost archive files again. A
+ * <i>known loss</i> is one that the keeper already lists in the stripe's snapshot, so that readers may have its gap.
  */
 final class SliceCheck {
     private final StreamFold fold;
@@ -51,6 +57,7 @@ final class SliceCheck {
     /** By stripe, the highest ordinal up to which all must be accounted for once the slice is written. */
     private final long[] dueThrough;
 
+    /** The records to write with the slice. */
     private final List<Loss> missing = new ArrayList<>();
 
     /**
@@ -111,16 +118,18 @@ final class SliceCheck {
     }
 
     /**
-     * Finds the holes between a stripe's last event in the slice and its next event. Events of other stripes can move W
-     * into such a hole before the archive has a record of the loss.
+     * Finds lost ordinals between a stripe's last event in the slice and its next event. They aren't due yet, so this
+     * slice gets no record of them. But events of other stripes can move W past the lost events. The caller therefore
+     * reports these holes to the keeper, so that readers get their gap.
      *
      * @param memory the stripe's snapshot, taken before {@code ahead} was read
      * @param ahead the stripe's entries after the slice
      */
     List<Loss> holesAhead(int stripe, StripeSnapshot memory, List<Event> ahead) {
-        // Find the stripe's next event after the slice: the first one in Redis, unless memory begins earlier. The
-        // ordinals up to lastOrdinal come before that event. A hole among them lies after `from`, the stripe's newest
-        // event in archive or slice, and ends at `through`.
+        // Find the stripe's next event after the slice: the first one in Redis, unless memory begins earlier. Say that
+        // it has ordinal 9. Then lastOrdinal is 8, and `through` is the position just before event 9. `from` is the
+        // stripe's newest event in archive or slice. If that is event 6, then 7 and 8 are missing between `from` and
+        // `through`.
         boolean isInMemory = ahead.isEmpty() || ahead.get(0).id().isAfter(memory.floor());
         long lastOrdinal = isInMemory ? memory.floorOrdinal() : ahead.get(0).ordinal() - 1;
         Position through = isInMemory ? memory.floor() : ahead.get(0).id().previous();
@@ -200,8 +209,9 @@ final class SliceCheck {
             account(stripe, accounted.get(stripe).missing(range), Loss.Kind.VOID);
         }
         missing.addAll(unread(fold, known, dueThrough[stripe], accounted.get(stripe)));
-        // Split each remaining run. Ordinals that aren't known as refused are lost. That call adds them to `accounted`,
-        // so the second call gets only the refused ones.
+        // Each remaining run of due ordinals may be partly lost and partly void. The first call records the ordinals
+        // that aren't known as refused, as lost. It also adds them to `accounted`, so the second call gets only the
+        // refused ones.
         for (OrdinalRange hole : accounted.get(stripe).missingThrough(dueThrough[stripe])) {
             account(stripe, refused.get(stripe).missing(hole), Loss.Kind.HOLE);
             account(stripe, accounted.get(stripe).missing(hole), Loss.Kind.VOID);
@@ -241,6 +251,7 @@ final class SliceCheck {
         return records;
     }
 
+    /** Adds a record of this kind for each range, and counts the ranges as accounted for. */
     private void account(int stripe, List<OrdinalRange> ranges, Loss.Kind kind) {
         for (OrdinalRange range : ranges) {
             missing.add(missing(stripe, range, kind));
@@ -257,29 +268,33 @@ final class SliceCheck {
     }
 
     /**
-     * Finds the two positions between which missing ordinals lie. For a known loss, they stay within the ends that are
-     * already reported to readers.
+     * Builds the record for missing ordinals. The work is to find its two positions, between which readers get the gap.
+     * Usually these come from the neighbouring events: if 7 and 8 are missing, the range begins at event 6, and ends
+     * just before event 9. For a known loss, the range stays within the ends that readers already have.
      */
     private Loss missing(int stripe, OrdinalRange ordinals, Loss.Kind kind) {
         StripeSnapshot memory = fold.stream.snapshot(stripe);
         boolean isLost = kind == Loss.Kind.HOLE;
         Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
-        // Start with the widest ends: those of the known loss, or from the archive's end when the fold began.
+        // `from` is the earliest possible start: that of the known loss, or the archive's end at this stream's first
+        // fold.
         Position from = known == null ? fold.startWatermark() : known.from();
-        // Without a window, a hole that ends just before memory's first event ends at memory's floor. Readers of the
-        // live log were given that end, so the record must have it too. MAX means that no end is known yet.
+        // `end` is an end that readers may already have, so that the record must not go beyond it; MAX if there is
+        // none. That is the end of the known loss. Or, without a window, it is memory's floor if the hole ends just
+        // before memory's first event, because readers of the live log were given that end.
         Position end = isLost && !memory.hasWindow() && memory.floorOrdinal() == ordinals.last()
                 ? memory.floor()
                 : Position.MAX;
         if (known != null) {
             end = known.ordinals().contains(ordinals.last()) ? known.through() : Position.MAX;
         }
-        // Without a window, ids rise with ordinals, so the hole lies between the stripe's event before it and the one
-        // after it. The loop searches the slice for these. The search begins at the stripe's last archived event. If
-        // the fold hasn't archived one yet, only the stream's old W is known. Another stripe may have moved that W past
-        // the hole's start, so a known loss's earlier start is preferred.
+        // `below` will be the stripe's last event before the hole. It begins as the stripe's last archived event. If
+        // this process hasn't archived one yet, lastArchived() is only the W of the whole stream at the first fold.
+        // Another stripe may have moved that W past the hole's start, so prefer a known loss's earlier start then.
         Position below = fold.lastArchived(stripe);
         below = below.equals(fold.startWatermark()) ? Position.min(below, from) : below;
+        // Search the slice for the stripe's events before and after the hole. With a window, skip this: ids don't rise
+        // with ordinals there, so these events don't show where the hole lies.
         for (Slice slice : memory.hasWindow() ? List.<Slice>of() : slices) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (slice.chunk().stripe(i) == stripe) {

@@ -18,30 +18,44 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fold's state for one stream: its cycle, and what is known of its archive and live log. Only the stream's lane may
- * use it, except that any thread may read {@link #status}.
+ * The fold's state for one stream. {@link FoldCycle} does the work, and {@link FoldVerticle} schedules it. Only the
+ * stream's lane may use this object, except that any thread may read {@link #status}. The fields form four groups:
  *
- * <p>A <i>cycle</i> is one run of {@link FoldCycle}. A <i>turn</i> is the few slices that the stream may fold before
- * the lane serves the next stream. The archive <i>accounts for</i> an ordinal if it has the event, or a record that the
- * ordinal is void or lost. A <i>span</i> is a run of folded events in the {@link TrimIndex}.
+ * <ul>
+ *   <li>The cycle: its {@link State}, and the callers and tasks that wait for it. A stream folds only a few slices, its
+ *       <i>turn</i>, before the lane serves the next stream. If more is left, its callers wait for a further cycle.
+ *   <li>The archive: where it ends, and which ordinals it <i>accounts for</i>, by an event or by a record that the
+ *       ordinal is void or lost. The first cycle loads this, and each slice updates it.
+ *   <li>The live log: where it begins, and an index of its folded events, from which a trim gets its position. An entry
+ *       of that {@link TrimIndex} covers several events, and is called a <i>span</i>.
+ *   <li>The outcome of the last cycle, for retention, health and metrics.
+ * </ul>
  *
- * <p>If the archive's newest files are lost, W stays, but the readable part ends below it. The fold then searches
- * memory and Redis for the events in between, and archives them again.
+ * <p>If the archive's newest files are lost, W stays, but the readable part ends below it. The fold is then
+ * <i>refolding</i>: it searches memory and Redis for the events in between, and archives them again.
  */
 final class StreamFold {
     /** Maximum number of events in a new span of the {@link TrimIndex}. */
     private static final int SPAN_EVENTS = 64;
 
-    /** The states of a cycle, in their order. A cycle may end in any of the last three. */
+    /**
+     * The states of a cycle. Usually it goes from RESTING through QUEUED, OPENING and RUNNING back to RESTING. It
+     * passes through OUT_OF_TURN if it waits for a shared fsync, and ends in OPENING if the server is already stopping
+     * or the stream is already deleted.
+     */
     enum State {
         /** No cycle is running or queued. */
         RESTING,
         /** The stream waits for its turn. */
         QUEUED,
-        /** The cycle only waits for its stream to open. The opening may need the lane, to store a loss. */
+        /** The stream has its turn, and the cycle waits for the keepers to open it. The archive isn't in use yet. */
         OPENING,
+        /** The cycle folds or trims. */
         RUNNING,
-        /** The cycle has given up its turn, to wait for an fsync. */
+        /**
+         * The cycle has given up its turn, to wait for an fsync that young streams share. It still publishes that slice
+         * afterwards, but folds no further one.
+         */
         OUT_OF_TURN
     }
 
@@ -70,27 +84,30 @@ final class StreamFold {
 
     // The cycle.
     private State state = State.RESTING;
-    /** True if a caller other than retention waits for the fold. */
+    /**
+     * True if a caller of {@link FoldWorkers#foldAll} waits, which needs all events archived now. An urgent stream goes
+     * first in the queue, and doesn't wait for other streams to share its fsync.
+     */
     private boolean isUrgent;
     /** Slices that the stream may still fold before others have their turn. */
     private int slicesLeft = Integer.MAX_VALUE;
     /** True if the last cycle ended only because its turn was over. There is more to fold then. */
     private boolean isTurnOver;
-    /** The callers that wait for the cycle under way, and for the one after that. */
+    /** The callers that wait for the queued or running cycle. */
     private final List<Promise<Position>> waiting = new ArrayList<>(1);
 
+    /** The callers that came while a cycle was running. They may need newer events, and wait for the next cycle. */
     private final List<Promise<Position>> waitingForNext = new ArrayList<>();
     /** The fsync that the cycle waits for; null if there is none. */
     private ArchiveAppender.@Nullable Force forcing;
 
     private Copy copy = Copy.DONE;
-    /**
-     * Waiting tasks. The three lists run after the cycle, after the slice that awaits its fsync, and after the copy of
-     * W.
-     */
+    /** Tasks that run when the cycle has ended. */
     private final List<Runnable> afterCycle = new ArrayList<>();
 
+    /** Tasks that run when the slice that awaits its fsync is published, or has failed. */
     private final List<Runnable> afterForce = new ArrayList<>();
+    /** Tasks that run when the copy of W to Redis has ended. */
     private final List<Runnable> afterCopy = new ArrayList<>();
 
     // The archive.
@@ -110,23 +127,35 @@ final class StreamFold {
      * Position#ZERO}.
      */
     private Position refoldThrough = Position.ZERO;
-    /** End of the archive, and its number of ordinals, at the time when {@link #accounted} was loaded. */
+    /**
+     * The archive's end when {@link #accounted} was loaded: at this stream's first cycle, or after files were lost.
+     * Events up to here were folded earlier, so {@link #folded} hasn't indexed them.
+     */
     private Position startWatermark = Position.ZERO;
 
+    /** The value of {@link #archivedOrdinal} at that time. */
     private long startOrdinal;
 
     // The live log.
+    /** True once {@link #liveLogIs} has set the next three fields. */
     private boolean knowsLiveLog;
+
     private FoldStatus.@Nullable LiveLog liveLog;
     /** Oldest entry known to be in the live log; {@link Position#ZERO} if no folded entry is there. */
     private Position firstLive = Position.ZERO;
-    /** Number of ordinals before the live log. */
+    /**
+     * Number of ordinals before the live log's first entry, summed over the stripes: 700 if it begins with event 701.
+     */
     private long liveFloorOrdinal;
 
     private TrimIndex spans = new TrimIndex();
-    /** True if the spans reach far enough before {@link #startWatermark} to apply the live log's limit in bytes. */
+    /**
+     * True once {@link TrimPlanner} has indexed the sizes of the events up to {@link #startWatermark}, as far back as
+     * the live log's limit in bytes needs them.
+     */
     private boolean bytesLearned;
 
+    /** The position below which the last trim has removed all entries. */
     private Position trimmedBelow = Position.ZERO;
 
     // The outcome.
@@ -190,11 +219,12 @@ final class StreamFold {
     }
 
     /**
-     * Records the position up to which the archive's files were verified. If the last slice didn't end there, the
-     * cached state of archive and live log is dropped. If the position is below W, a search for the lost events begins.
+     * Records the position up to which the archive's files are intact. Usually the last slice has ended there, and
+     * nothing changes. Otherwise files were lost, and the cached state is dropped, to be loaded again. If the position
+     * is below W, refolding begins.
      */
     void verified(Position through) {
-        // Two cases need a decision on the search: the first cycle, and an archive that ends elsewhere than expected.
+        // Decide on refolding at the first cycle, and whenever the archive ends elsewhere than expected.
         // archive.watermark() stays where it was even if files are lost.
         if (!knowsArchive() || !through.equals(archivedThrough)) {
             refoldThrough = through.isBefore(archive.watermark()) ? archive.watermark() : Position.ZERO;
@@ -230,11 +260,13 @@ final class StreamFold {
             there.addAll(slice.chunk().voided(slice.from()));
             there.add(slice.chunk().ordinal(slice.from()));
         }
-        // The gap ends at the old W, and in any case after the last archived event, so that a reader at that event gets
-        // it too. A range may include the free ordinal, which the opening has skipped for a loss at the stripe's end.
-        // That range then stands for that loss too, and its gap must reach that loss's end.
+        // The gap ends at the old W. It ends at least just after the last archived event, so that a reader at that
+        // event gets the gap too.
         Position end = Position.max(refoldThrough, archive.readableThrough().next());
+        // If the stripe's opening has found a loss at the end, it has skipped one ordinal for it, the free ordinal. A
+        // missing range with that ordinal stands for that loss too, so its gap must reach that loss's end.
         Position withFree = Position.max(end, memory.losses().through());
+        // verifiedOrdinal() is the highest ordinal that the archive had before the files were lost.
         return there.missingThrough(archive.verifiedOrdinal(stripe)).stream()
                 .map(range -> new Loss(
                         stripe,
@@ -286,7 +318,8 @@ final class StreamFold {
                 left--;
                 bytes += chunk.payloadLength(i);
                 // End a span every SPAN_EVENTS events, and at the end of each chunk. `left` counts the events still to
-                // come, so archivedOrdinal - left is the number of ordinals up to this event.
+                // come, so archivedOrdinal - left is the number of ordinals up to this event: 98, if the slice ends
+                // with 100 and 2 are left.
                 if (left % SPAN_EVENTS == 0 || i == chunk.count() - 1) {
                     spans.add(chunk.position(i), archivedOrdinal - left, bytes);
                     bytes = 0;
@@ -481,7 +514,7 @@ final class StreamFold {
         return lane.awaitOutside(this, force.done());
     }
 
-    /** Makes the shared fsync that the cycle waits for begin now. */
+    /** Makes the shared fsync that the cycle waits for begin now, without waiting for further streams to join it. */
     private void hurry() {
         if (forcing != null) {
             forcing.hurry().run();
@@ -489,7 +522,8 @@ final class StreamFold {
     }
 
     /**
-     * Runs a task now, or after the slice that awaits its fsync. During that wait, the archive is ahead of this state.
+     * Runs a task now, or after the slice that awaits its fsync. During that wait, the archive already has the slice,
+     * while this object doesn't count it yet.
      */
     void betweenSlices(Runnable task) {
         if (forcing == null) {
@@ -508,7 +542,8 @@ final class StreamFold {
 
     /** Runs a task when no cycle uses the archive. */
     void betweenCycles(Runnable task) {
-        // A cycle that waits for its stream to open doesn't use the archive, and the opening may need this very task.
+        // A cycle that waits for its stream to open doesn't use the archive, and the opening may need this very task,
+        // to write a loss to the stream's record.
         if (isRunning() && state != State.OPENING) {
             afterCycle.add(task);
             hurry();
@@ -586,6 +621,12 @@ final class StreamFold {
         return status;
     }
 
+    /**
+     * Publishes the status after a successful cycle.
+     *
+     * @param retryAtNs monotonic time at which a failed trim may be tried again; 0 if the trim has succeeded
+     * @param overRetained number of events that exceed the live log's limit, but aren't folded yet
+     */
     void succeeded(long nowMs, long retryAtNs, long overRetained) {
         failures = 0;
         publish("ok", nowMs, trimTrouble.isEmpty() ? "" : "not trimmed: " + trimTrouble, 0, retryAtNs, overRetained);

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * Creates, changes and deletes streams, wherever they are stored: in the shared queue, in their own folder, or in both.
  * Callers needn't know which. Any thread.
  *
- * <p>A young stream's move to its folder runs on the stream's lane. So each change of a young stream is also submitted
- * on that lane, but waits for its fsync without holding the lane.
+ * <p>A young stream's move to its folder runs on the stream's lane. Each change of a young stream is submitted on that
+ * lane too, so that it can't overlap with a move. The change then waits for its fsync without holding the lane.
  *
  * <p>A young stream has a <i>row</i> in the shared queue's catalog, and may also have a folder with older events. A
  * direct stream has a folder. To <i>bury</i> a stream is to write its tombstone.
@@ -188,7 +188,10 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
                 () -> folders.replace(record).compose(written -> row.get()));
     }
 
-    /** Renames a stream. A young stream first moves to its folder, because only folders can be renamed. */
+    /**
+     * Gives the events of an adopted stream another name, after its key was created anew. A young stream first moves to
+     * its folder, because only folders can be renamed.
+     */
     @Override
     public Future<Void> rename(StreamRecord from, CatalogEntry history, CatalogEntry next) {
         StreamId id = from.id();

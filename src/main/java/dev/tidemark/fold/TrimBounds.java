@@ -17,6 +17,7 @@ public interface TrimBounds {
      * @param keepFrom position below which entries should go; {@link Position#ZERO} for no bound
      */
     record Bounds(long keepEvents, long keepBytes, Position keepFrom) {
+        /** The slack is one of this many parts of {@code keepEvents}. */
         private static final int STEPS = 64;
 
         /** Number of events by which a live log may be too long, where an exact trim would cost much more. */

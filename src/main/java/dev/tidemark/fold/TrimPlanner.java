@@ -13,14 +13,21 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates the bounds of retention into the position at which a stream's live log should begin. Events that were
- * folded since the start are in the {@link TrimIndex}. Earlier ones are read from Redis and added to that index. Runs
- * on the stream's lane.
+ * Translates the bounds of retention, such as "keep 1,000 events" or "keep 1 MB", into the position below which a
+ * stream's live log is trimmed. Runs on the stream's lane.
  *
- * <p>Ordinals are summed over the stripes here, so they count the stream's events. "The start" is the fold's first
- * cycle for the stream in this process.
+ * <p>Usually that needs no request to Redis. {@link #retentionBound} finds the position in memory, or in the stream's
+ * {@link TrimIndex}. That index divides the folded events into <i>spans</i>, runs of consecutive events, and knows the
+ * last id, the last ordinal and the bytes of each span.
+ *
+ * <p>The index gets the events that were folded since <i>the start</i>, which is here the stream's first fold in this
+ * process. The live log may also have older events. {@link #learn} reads those from Redis and indexes them, as far as a
+ * trim needs them: the oldest ones for a limit in events, and the newest ones for a limit in bytes.
+ *
+ * <p>Ordinals are summed over the stripes here, so they count the stream's events.
  */
 final class TrimPlanner {
+    /** Number of entries that one request reads from a stripe. */
     private static final int PAGE = 500;
 
     private final LiveLogReader reader;
@@ -75,7 +82,7 @@ final class TrimPlanner {
     // ---- queries to Redis ----
 
     /**
-     * Finds out where the live log begins and how large it is.
+     * Asks Redis where the live log begins and how large it is, and stores the result in {@code fold}.
      *
      * @param after position up to which no entry is left
      */
@@ -83,6 +90,8 @@ final class TrimPlanner {
         return pages(fold, stripe -> reader.range(fold.stream.stripe(stripe), after, Position.MAX, 1))
                 .compose(firsts -> reader.state(fold.stream.id(), fold.stream.stripes())
                         .map(state -> {
+                            // `first` will be the lowest entry id of the stripes' first entries, and `oldest` the
+                            // lowest event id. The two differ only with an acceptance window.
                             long floor = 0;
                             Position first = Position.MAX;
                             Position oldest = Position.MAX;
@@ -115,6 +124,7 @@ final class TrimPlanner {
                         }));
     }
 
+    /** Reads one page from each stripe. {@code ask} gets the stripe's index. */
     private static Future<List<LiveLogPage>> pages(StreamFold fold, IntFunction<Future<LiveLogPage>> ask) {
         List<Future<LiveLogPage>> pages = new ArrayList<>();
         for (int s = 0; s < fold.stream.stripes(); s++) {
@@ -140,12 +150,20 @@ final class TrimPlanner {
                 .compose(learnt -> learnOldest(fold, wanted));
     }
 
-    /** Indexes the live log backwards from the W of the start, until the events exceed the limit in bytes. */
+    /**
+     * Indexes the live log backwards from the W of the start, until the events exceed the limit in bytes. Each call
+     * reads one page of each stripe, and adds one span.
+     *
+     * @param before the position below which this call reads
+     * @param lastOrdinal the ordinal of the newest event below {@code before}
+     * @param left the part of the limit that the events read so far haven't used
+     */
     private Future<Void> learnBytes(StreamFold fold, Position before, long lastOrdinal, long left) {
         return pages(fold, stripe -> reader.rangeReverse(fold.stream.stripe(stripe), before, Position.ZERO, PAGE))
                 .compose(pages -> {
-                    // Each stripe returns its own page. All entries are known only down to the highest end of a full
-                    // page. `lowest` stays ZERO if no page is full, which means that the live log's start is reached.
+                    // The stripes' pages reach back to different positions. If stripe 0's full page ends at 10 s and
+                    // stripe 1's at 14 s, all entries are known only down to 14 s, which becomes `lowest`. It stays
+                    // ZERO if no page is full, which means that the live log's start is reached.
                     Position lowest = Position.ZERO;
                     for (LiveLogPage page : pages) {
                         lowest = page.full() ? Position.max(lowest, page.last()) : lowest;
@@ -168,14 +186,19 @@ final class TrimPlanner {
     }
 
     /**
-     * Indexes the oldest page of folded events in the live log, unless a span already ends near them. Returns true if
-     * events were added. "Near" allows some slack: the spans of a long live log are wider than a page, so otherwise
-     * every event would be read again before its trim.
+     * Indexes the oldest page of folded events in the live log, as one span, so that a trim can remove them. Returns
+     * true if events were added.
+     *
+     * <p>The read is skipped if the oldest span already ends near the live log's start: within a page, or within
+     * {@link TrimBounds.Bounds#slackEvents}. The slack is for long live logs, whose spans are wider than a page.
+     * Without it, every event would be read again before its trim.
      */
     private Future<Boolean> learnOldest(StreamFold fold, TrimBounds.Bounds wanted) {
+        // `gone` is the last ordinal that must be trimmed, and `oldest` the one at which the oldest span ends.
         long gone = fold.stream.snapshot().lastOrdinal() - wanted.keepEvents();
         long oldest = fold.spans().oldestOrdinal();
-        // A short live log is trimmed exactly, even if the first event to keep has left memory.
+        // A live log that keeps at most tail_capacity events is trimmed to the exact count. Memory usually has the
+        // first event to keep. If it doesn't, the index needs a span that ends exactly at `gone`.
         boolean wantsExactTrim = fold.stream.stripes() == 1
                 && wanted.keepEvents() <= fold.stream.settings().tailCapacity()
                 && gone > 0

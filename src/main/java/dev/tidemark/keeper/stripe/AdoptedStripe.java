@@ -22,14 +22,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of an adopted stream. Receives the entries that other programs have written to their Redis, and keeps them
- * in memory until they are archived. This class never calls Redis: memory is the only live log.
+ * The owner of an adopted stream. Other programs write the stream's Redis key, and the {@code Adopter} polls that key.
+ * It first asks {@link #end} where to continue, and then hands the new entries to {@link #take}. They stay in memory
+ * until they are archived. This class never calls Redis: memory is the only live log.
  *
  * <p>Entries that were lost before Tidemark could read them leave a hole in the ordinals. Memory lists the hole as a
  * {@link Loss}, and the fold archives it, even if no entry follows. On the keeper's event loop.
  */
 public final class AdoptedStripe extends StripeOwner {
     private final Keeper keeper;
+    /** The running or successful opening; null before the first one, and after one has failed. */
     private @Nullable Future<Void> opening;
 
     /**
@@ -72,6 +74,7 @@ public final class AdoptedStripe extends StripeOwner {
         return now.onFailure(failure -> opening = null);
     }
 
+    /** Continues the stream at the archive's end. {@code last} is the newest archived event; null if there is none. */
     private void opened(Archived archived, @Nullable Event last) {
         if (closed) {
             throw stream.gone();
@@ -85,30 +88,34 @@ public final class AdoptedStripe extends StripeOwner {
                         : new Entry(last.id(), Math.max(last.ordinal(), archived.lastOrdinal()), last.payload());
         newestEver = archived.newestEver();
         memory.openEmpty(archived);
-        Gap untold = archived.lossAtEnd();
-        if (untold != null) {
+        Gap archivedLoss = archived.lossAtEnd();
+        if (archivedLoss != null) {
             // The archive ends with the record of a loss, and no event follows it. Readers at the stream's end read
             // from memory, so memory must list that loss too. Its ordinals are the archive's last ones.
-            OrdinalRange ordinals = OrdinalRange.lostThrough(archived.endOrdinal(), untold.events());
-            Loss loss = new Loss(0, untold.from(), untold.to(), ordinals, Loss.Kind.UNREAD);
+            OrdinalRange ordinals = OrdinalRange.lostThrough(archived.endOrdinal(), archivedLoss.events());
+            Loss loss = new Loss(0, archivedLoss.from(), archivedLoss.to(), ordinals, Loss.Kind.UNREAD);
             memory.storeLosses(List.of(placed(loss, archived.watermark()).with(Loss.State.ARCHIVED)));
         }
         context.published.isReachable = true;
         memory.publish();
         Position end = stream.snapshot().end();
         if (stream.adoption() == null && newestEver.isAfter(end)) {
-            // Archive files were lost: the archive once reached beyond its present end. An adopted stream would read
-            // its key again, and so find the events or their loss. But this stream only holds the old events of a
-            // recreated key, and reads no key. So report the loss here, with ordinals that stand for an unknown number
-            // of events.
+            // Archive files were lost: the archive once reached beyond its present end. Normally the Adopter reads the
+            // key again, and so finds the events or their loss. But adoption() is null here. The key was deleted and
+            // created anew, and this stream is the read-only history of the old key, which nobody polls. So report the
+            // loss here, with a range of ordinals that stands for an unknown number of events.
             OrdinalRange unknown =
                     new OrdinalRange(archived.lastOrdinal() + 1, EntryCount.unknown(archived.lastOrdinal()));
             long unused = take(List.of(), List.of(new Loss(0, end, newestEver, unknown, Loss.Kind.UNREAD)));
         }
     }
 
-    /** The end of the stream; the caller adds the key's stored state. The stripe must be open. */
+    /**
+     * Describes where the stream ends, so that the {@code Adopter} knows where to continue in the key. The stripe must
+     * be open. The last component, the key state, is left null for the caller to fill in.
+     */
     public Opened end() {
+        // True if the stream may once have had more events than the archive shows, as after a restore.
         boolean inDoubt = loop.reservation.mayLackEvents(stream.record());
         return new Opened(
                 newest,
@@ -193,10 +200,12 @@ public final class AdoptedStripe extends StripeOwner {
     }
 
     /**
-     * Marks a loss whose range begins before an event that was read. The lost entries then lay at unknown places among
-     * existing events, and readers get the loss as a whole, at its end.
+     * Chooses the kind of a loss. Usually the lost entries lay between two neighbouring events, and the loss stays as
+     * it is. But its range may begin before {@code previous}, if entries were deleted at unknown places among the
+     * events that were read. The loss then becomes {@code UNREAD_AMONG_EVENTS}, and readers get it as a whole, at its
+     * end.
      *
-     * @param previous the event before the loss's ordinals
+     * @param previous the id of the event before the loss's ordinals
      */
     private static Loss placed(Loss loss, Position previous) {
         return loss.from().isBefore(previous) ? loss.with(Loss.Kind.UNREAD_AMONG_EVENTS) : loss;

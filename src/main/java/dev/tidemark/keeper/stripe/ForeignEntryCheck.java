@@ -14,17 +14,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects changes that other programs make to one stripe's key. A check costs Redis almost nothing: it compares the
- * number of entries with the ordinals of the first and the last one. The live log is searched for foreign entries only
- * if there are more entries than ordinals, or if the first or last entry is foreign. Foreign entries are moved to
- * quarantine. The request for these numbers is the <i>census</i>. If unfolded events are gone from Redis, memory is
- * folded at once. On the keeper's event loop.
+ * Detects changes that other programs make to one stripe's key. On the keeper's event loop.
+ *
+ * <p>A check begins with a cheap request, the <i>census</i>. It returns the number of entries, and the ordinals of the
+ * first and the last one. Usually these agree: 10 entries, with the ordinals 1 to 10. Otherwise:
+ *
+ * <ul>
+ *   <li>If there are too many entries, or the first or last one is foreign, the whole key is searched. Foreign entries
+ *       are moved to quarantine.
+ *   <li>If unfolded events are gone, memory has their only copy, and is folded at once.
+ * </ul>
  */
 public final class ForeignEntryCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ForeignEntryCheck.class);
     /**
-     * Pause after a search that found nothing. A count that differs again within this time is ignored, because refused appends leave out
-     * ordinals, too.
+     * Pause after a search that found no foreign entry. Within this time, a count that is too high causes no new
+     * search. The count can mislead, because refused appends leave out ordinals.
      */
     private static final long FRUITLESS_NS = 60_000_000_000L;
 
@@ -37,7 +42,8 @@ public final class ForeignEntryCheck {
      * entry, and a falling one a removed entry.
      *
      * <p>This field is the value to compare with: the lowest surplus since the last search. The surplus also falls for
-     * ordinals that never had an entry. The next two fields record which of these it includes already.
+     * ordinals that never had an entry. The next two fields record which of those ordinals are already counted in this
+     * value.
      */
     private long surplus;
     /**
@@ -164,15 +170,15 @@ public final class ForeignEntryCheck {
      * @param <S> a stripe
      */
     public static final class Rounds<S> {
-        /** Interval between two batches of checks. A batch has {@link #STRIPES_A_LOOK} stripes. */
-        private static final long LOOK_NS = 100_000_000;
+        /** Interval between two batches of checks. A batch has {@link #BATCH_STRIPES} stripes. */
+        private static final long BATCH_INTERVAL_NS = 100_000_000;
 
-        private static final int STRIPES_A_LOOK = 5;
+        private static final int BATCH_STRIPES = 5;
         /**
          * Maximum number of batches of checks that are made up after a pause, so that Redis can serve other requests
          * too.
          */
-        private static final long LOOKS_MAX = 5;
+        private static final long BATCHES_MAX = 5;
         /** Shortest time between the starts of two rounds. */
         private static final long ROUND_NS_MIN = 2_000_000_000;
 
@@ -197,14 +203,14 @@ public final class ForeignEntryCheck {
 
         public void tick() {
             long nowNs = clock.monotonicNs();
-            // Number of batches that are due. After a long pause, the batches beyond LOOKS_MAX are dropped.
-            long checks = Math.min(LOOKS_MAX, (nowNs - checkedNs) / LOOK_NS);
-            checkedNs = checks == LOOKS_MAX ? nowNs : checkedNs + checks * LOOK_NS;
+            // Number of batches that are due. After a long pause, the batches beyond BATCHES_MAX are dropped.
+            long checks = Math.min(BATCHES_MAX, (nowNs - checkedNs) / BATCH_INTERVAL_NS);
+            checkedNs = checks == BATCHES_MAX ? nowNs : checkedNs + checks * BATCH_INTERVAL_NS;
             if (round.isEmpty() && nowNs - roundAtNs >= 0) {
                 round.addAll(stripes);
                 roundAtNs = nowNs + ROUND_NS_MIN;
             }
-            for (int i = 0; i < checks * STRIPES_A_LOOK && !round.isEmpty(); i++) {
+            for (int i = 0; i < checks * BATCH_STRIPES && !round.isEmpty(); i++) {
                 check.accept(round.remove());
             }
         }

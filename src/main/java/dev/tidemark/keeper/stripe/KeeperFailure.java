@@ -19,7 +19,9 @@ import dev.tidemark.event.id.StripeId;
 public record KeeperFailure(int count, long atNs, Position lastId, String what) {
     public static final KeeperFailure NONE = new KeeperFailure(0, 0, Position.ZERO, "");
 
+    /** The pause after the first failure. It doubles with each further one, at most {@link #DOUBLINGS_MAX} times. */
     private static final long PAUSE_NS_MIN = 100_000_000;
+
     private static final int DOUBLINGS_MAX = 8;
     /** Time after which a failure is forgotten. */
     private static final long CALM_NS = 300_000_000_000L;
@@ -32,7 +34,10 @@ public record KeeperFailure(int count, long atNs, Position lastId, String what) 
         return new KeeperFailure(inARow, nowNs, Position.max(lastId, newestId), text);
     }
 
-    /** Counts a failed try to open the stripe again, if that try failed in an expected way. */
+    /**
+     * Counts a failed opening, such as one while Redis is unreachable, so that the pause grows. Changes nothing unless
+     * a keeper has failed before.
+     */
     KeeperFailure again(long nowNs) {
         return happened() ? new KeeperFailure(count + 1, nowNs, lastId, what) : this;
     }

@@ -12,17 +12,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies that a key belongs to this stripe, and starts the {@link Mint}, the generator of ids, above every id that
- * the key holds or held. An id that is too far ahead to be Tidemark's was written by another program, and Redis would
- * refuse everything below it. Such entries are moved to quarantine, and the key's last id is reset. The new last id is
- * a <i>fence</i>: an id of a reserved form, which stands for no entry. On the keeper's event loop.
+ * Prepares a stripe's Redis key for a fence: verifies that the key belongs to this stripe, and starts the {@link Mint},
+ * the generator of ids, above the key's last id. Usually that is all. On the keeper's event loop.
+ *
+ * <p>Another program may have added an entry whose id is far in the future, say next year. Redis would refuse all lower
+ * ids, and continuing above it would date all new events next year. So such entries are moved to quarantine, and the
+ * key's last id is set back to a fence. In this class, <i>ours</i> means written by a keeper, and {@code there} is the
+ * key's state in Redis.
  */
 final class LastIdRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LastIdRepair.class);
     /**
-     * Foreign ids up to this far ahead are skipped, without a reset: they follow the clock of Redis, and clocks differ.
-     *
-     * <p>This is the tolerance for an id that another program has written; compare {@link #OURS_AHEAD_MS_MAX}.
+     * If a foreign entry is at most this far ahead of the expected time, new ids simply continue above it. Such an
+     * entry has Redis's time, and clocks differ a little.
      */
     private static final long AHEAD_MS = 10_000;
     /**
@@ -49,11 +51,11 @@ final class LastIdRepair {
         this.expected = expected;
     }
 
-    /** Starts the mint above the key's position. Creates the key if there is none. Returns the state that was found. */
+    /** Starts the mint above the key's last id. Creates the key if there is none. Returns the state that was found. */
     Future<LiveLogState> startAbove() {
         return ownState().compose(there -> {
             Position highest = highest(there);
-            // A last id that is far ahead isn't skipped unchecked. First find out which entries are a keeper's.
+            // The last id is far ahead. Before continuing above it, find out which entries are a keeper's.
             if (highest.ms() > expectedMs + AHEAD_MS) {
                 return newestOfOurs(Position.MAX).compose(ours -> startAbove(there, ours));
             }

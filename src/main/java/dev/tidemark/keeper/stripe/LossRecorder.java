@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the loss that an opening has found to the stream's record. The stripe opens after that, or after a short
- * timeout, because a full disk must not stop reads. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Writes the loss that an opening has found to the stream's record. So the next opening reports the gap with the same
+ * ends. The stripe opens after the write, or after a short timeout, because a full disk must not stop reads. A failed
+ * write is repeated until it succeeds. Owned by the {@link StripeKeeper}; on the keeper's event loop.
  */
 final class LossRecorder {
     private static final Logger LOG = LoggerFactory.getLogger(LossRecorder.class);
@@ -24,7 +25,7 @@ final class LossRecorder {
     /** The loss that the record lacks; null if there is none. */
     private @Nullable Loss due;
 
-    /** Null unless an opening waits. */
+    /** Lets the opening continue when it completes; null unless an opening waits for the write. */
     private @Nullable Promise<Void> awaited;
 
     private boolean isWriting;
@@ -43,6 +44,8 @@ final class LossRecorder {
                 .findFirst()
                 .orElse(null);
         context.published.isStoringLoss = isDue();
+        // Older versions don't read losses from the record. Note whether such a version would depend on Redis to find
+        // this loss.
         context.published.isLossOnlyInRedis = !opening.isLossVisibleWithoutRecord
                 && found.stream().anyMatch(loss -> loss.state() != Loss.State.ARCHIVED);
         if (!isDue()) {

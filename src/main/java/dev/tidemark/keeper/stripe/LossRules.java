@@ -18,18 +18,28 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which events of a stripe are lost when it opens. All methods are pure functions of the
- * {@link StripeEvidence}.
+ * {@link StripeEvidence}. Usually no rule applies, and the result is empty. There are two kinds of loss, which are
+ * decided in this order:
  *
- * <p>A loss before an existing event shows as a <i>hole</i>, a run of missing ordinals, once the entries are loaded. A
- * loss at the stripe's end leaves no hole, so it needs other evidence, such as the last id that Redis has seen. The
- * fence overwrites that id, so the loss at the end is decided first. The number of events in such a loss is unknown.
- * The stripe skips one ordinal to stand for them, the <i>free ordinal</i>: if event 7 is the newest that is left, 8
- * stays free and the next event gets 9.
+ * <ol>
+ *   <li>A <i>loss at the end</i> lies after the newest event that is left. No later ordinal reveals it, so it needs
+ *       other evidence, such as the last id that Redis has seen. The fence overwrites that id, so {@link #lostAtEnd} is
+ *       asked before the fence. The number of lost events is unknown. The stripe skips one ordinal to stand for them,
+ *       the <i>free ordinal</i>: if event 7 is the newest that is left, 8 stays free and the next event gets 9.
+ *   <li>A <i>hole</i> is a run of missing ordinals before an existing event, such as 5 and 6 between the events 4 and
+ *       7. {@link #losses} finds the holes once the entries are loaded, and joins them with the loss at the end.
+ * </ol>
+ *
+ * <p>A gap must keep its ends over a restart, because readers may have seen them. So the keeper writes the loss to the
+ * stream's record, and the next opening gets it as the <i>recorded loss</i>. If that was a loss at the end, its
+ * {@code isPassedOver} is true, and its {@code ordinal} is the free ordinal.
  *
  * <p>The <i>key</i> is the stripe's live log in Redis. Its {@code last} is the id of its newest entry. Its
- * {@code lastGenerated} is the highest id that it ever had, which a trim doesn't lower, and a fence raises. The
- * <i>recorded loss</i> is one that an earlier opening has written to the stream's record. It {@code isPassedOver} if it
- * was a loss at the end, and its {@code ordinal} is then the free ordinal.
+ * {@code lastGenerated} is the highest id that it ever had, which a trim doesn't lower, and a fence raises.
+ *
+ * <p>The archive's {@code endOrdinal} is the highest ordinal that it has now. Its {@code lastOrdinal} is the highest
+ * that it ever had, and {@code newestEver} the id of the newest event that it ever had. These exceed the archive's
+ * present end only if its newest files were lost.
  */
 final class LossRules {
     private LossRules() {}
@@ -40,7 +50,10 @@ final class LossRules {
     enum EndRule {
         /** Neither the archive nor the key has the last acknowledged entry. */
         ACKNOWLEDGED_IS_MISSING(e -> when(lacksAcknowledged(e), e.acknowledged().entry())),
-        /** The key has less than the archive shows that it once had, so Redis has gone back to an older state. */
+        /**
+         * The key is missing or ends before the archive, so Redis has gone back to an older state. Any unfolded event
+         * of the previous process may be lost, unless that process folded everything before it stopped.
+         */
         KEY_IS_OLDER(
                 e -> when(!e.start().isAllFolded() && isKeyOlder(e), e.start().lastId())),
         /** Files of the archive were lost, and the key doesn't have their newest event either. */
@@ -48,19 +61,28 @@ final class LossRules {
                 e.archived().lastOrdinal()
                         > Math.max(e.archived().endOrdinal(), e.key().newestOrdinal()),
                 e.archived().newestEver())),
-        /** The shared queue has recorded a loss at the end, without an ordinal. */
+        /**
+         * The shared queue has noted that a young stream may once have reached further than its archive does now. The
+         * note has only a position, and no ordinal, so {@link #FILES_ARE_LOST} can't see it.
+         */
         QUEUE_LOST_ITS_END(e -> when(isQueueShort(e), e.archived().newestEver())),
         /**
-         * A fold has written a higher watermark to Redis than the archive has. That happens if the shared queue's last
-         * entry is damaged, which looks like a torn write. If its events are trimmed, nothing else shows them.
+         * Redis's copy of the watermark is above the archive's watermark. That happens if the shared queue's last entry
+         * is damaged: recovery takes it for an unfinished write, and drops it. If Redis has trimmed the events of that
+         * entry, only this copy shows that they existed.
          */
         WATERMARK_WAS_HIGHER(e -> e.key().copiedWatermark()),
-        /** The start suspects a loss in the whole shard or member. */
+        /**
+         * The shard's start has found that any stream may have lost events, for example because the data directory is
+         * an older copy. The same may be known of one member of a spread stream.
+         */
         START_SUSPECTS(e -> e.start().suspected()),
-        /** No event follows the recorded loss yet. */
+        /** An earlier opening has recorded a loss at the end, and no event was appended since. */
         RECORDED_IS_LAST(LossRules::recordedAtEnd),
         /**
-         * The key had an entry that is gone. It wasn't trimmed, since trimmed entries are at or below the watermark.
+         * The key's last id is no fence, so an entry had that id. Normally that is the newest event, and
+         * {@link #lostAtEnd} ignores it. An id above both the newest entry and the watermark belongs to an entry that
+         * is gone, and that no trim can have removed.
          */
         ENTRY_IS_GONE(e -> when(!endsWithFence(e), e.key().state().lastGenerated()));
 
@@ -85,17 +107,18 @@ final class LossRules {
         if (e.stripe().isEndKnown() || !through.isAfter(EventId.BEGINNING)) {
             return Position.ZERO;
         }
-        // Usually the evidence counts only if it points beyond the newest event that was found. There is one exception.
-        // All stripes share the watermark, so another stripe's events may have moved it past an acknowledged entry that
-        // this stripe lacks. That entry is lost all the same, and the loss then ends just after the newest position.
+        // Usually the evidence counts only if it points beyond e.newest(), the watermark or the key's newest entry. The
+        // exception arises because all stripes share the watermark. Example: this stripe's acknowledged entry at 10 s
+        // is gone, and another stripe's events have moved the watermark to 12 s. The entry is lost all the same, and
+        // the loss then ends just after 12 s.
         return through.isAfter(e.newest())
                 ? through
                 : when(lacksAcknowledged(e), e.newest().next());
     }
 
     /**
-     * True if the data directory shows the loss at the end even without the stream's record, whose losses older
-     * versions don't read.
+     * True if the stripe has a loss at the end that the data directory shows even without the stream's record. That
+     * matters for a downgrade, because older versions don't read losses from the record.
      */
     static boolean isVisibleWithoutRecord(StripeEvidence e) {
         return !lostAtEnd(e).equals(Position.ZERO)
@@ -103,8 +126,9 @@ final class LossRules {
     }
 
     /**
-     * True if the key is older than the archive, and only the clean stop shows that nothing is lost. A start after a
-     * kill would report a loss for that key, unless it is fenced now.
+     * True if the key ends before the archive, but nothing is lost, because the previous process folded everything and
+     * stopped cleanly. The key must be fenced all the same. Otherwise, if this process is killed, the next opening
+     * would apply {@link EndRule#KEY_IS_OLDER} and report a false loss.
      */
     static boolean olderKeyNeedsFence(StripeEvidence e) {
         return e.start().isAllFolded() && isKeyOlder(e);
@@ -128,9 +152,12 @@ final class LossRules {
 
     /** True if a rule will compare the ordinal of the key's newest entry, which costs the opening a read. */
     static boolean needsNewestOrdinal(StripeEvidence e) {
-        // The key has an entry, and one of these holds: the recorded loss isn't archived, the watermark is shared with
-        // other stripes, the key ends before the archive, archive files are lost, or an acknowledged entry isn't
-        // archived.
+        // The key has an entry, and one of these holds:
+        // - the recorded loss ends above the watermark;
+        // - other stripes share the watermark;
+        // - the key ends before the archive;
+        // - archive files were lost;
+        // - the last acknowledged entry isn't archived.
         return !e.key().state().last().equals(Position.ZERO)
                 && ((e.recorded() != null
                                 && e.recorded().through().isAfter(e.archived().watermark()))
@@ -145,8 +172,9 @@ final class LossRules {
     }
 
     /**
-     * True if neither the archive nor the key has the last acknowledged entry. The entry id is compared too, because
-     * the key may end with an earlier entry of that ordinal, from before a loss.
+     * True if neither the archive nor the key has the last acknowledged entry. Ordinals alone can't show that, because
+     * they are assigned again after a loss. A restored key may end with an old entry 9, while the acknowledged entry 9
+     * is a later one. So the entry ids are compared too.
      */
     private static boolean lacksAcknowledged(StripeEvidence e) {
         return e.acknowledged().ordinal() > e.archived().lastOrdinal()
@@ -161,7 +189,7 @@ final class LossRules {
     private static boolean isKeyOlder(StripeEvidence e) {
         LiveLogState key = e.key().state();
         if (e.acknowledged().ordinal() >= 0 && e.acknowledged().isExact()) {
-            // The last acknowledged entry is known for certain, so the rule for that entry decides.
+            // The last acknowledged entry is known for certain, so ACKNOWLEDGED_IS_MISSING decides.
             return false;
         }
         if (!key.exists() || e.stripe().stripes() == 1) {
@@ -174,7 +202,10 @@ final class LossRules {
                 && newest < e.archived().lastOrdinal();
     }
 
-    /** True if a young stream may once have had events beyond any loss that its archive has recorded. */
+    /**
+     * True if {@code newestEver} of a young stream may be the sign of a new loss. False if a loss that the archive has
+     * recorded already covers that position.
+     */
     private static boolean isQueueShort(StripeEvidence e) {
         Gap archived = e.archived().lossAtEnd();
         return e.stripe().isYoung()
@@ -189,7 +220,10 @@ final class LossRules {
                 : when(stored.isPassedOver() && stored.ordinal() > e.key().newestOrdinal(), stored.through());
     }
 
-    /** True if the key's last id comes from a fence, and so doesn't stand for an entry. */
+    /**
+     * True if the key's last id comes from a fence, and so doesn't stand for an entry. That is an ordinary fence, or
+     * one with the fingerprint of the recorded loss.
+     */
     private static boolean endsWithFence(StripeEvidence e) {
         Position last = e.key().state().lastGenerated();
         StoredLoss recorded = e.recorded();
@@ -209,8 +243,8 @@ final class LossRules {
     private record Holes(Position after, Position through, long last) {}
 
     /**
-     * The recorded loss, if an event may have been appended after it; otherwise null. The entries around its end decide
-     * whether one was.
+     * The recorded loss, if it was a loss at the end and the stripe no longer ends with a loss; otherwise null. Then
+     * new events were probably appended after the loss, which {@link #followed} verifies.
      */
     static @Nullable StoredLoss mayBeFollowed(StripeEvidence e) {
         StoredLoss stored = e.unarchived();
@@ -218,13 +252,22 @@ final class LossRules {
     }
 
     /**
-     * The stripe's losses: one that spans all missing events, and separately a recorded loss that an event follows.
+     * The stripe's losses, after the entries are loaded. All missing events are joined into one loss, even if other
+     * events lie between them. The result is one of these:
+     *
+     * <ul>
+     *   <li>No loss.
+     *   <li>One loss of the kind {@code END}, if the stripe has a loss at its end. The loss covers all holes too.
+     *   <li>Otherwise up to two losses: one that spans all holes, and the recorded loss if new events follow it.
+     * </ul>
      *
      * @param isFinished true if the stream has a finish, after which nothing can be lost
      */
     static Losses losses(StripeEvidence e, Loaded loaded, boolean isFinished) {
         Position atEnd = when(!isFinished, lostAtEnd(e));
         StoredLoss stored = e.unarchived();
+        // `stored` is the recorded loss, unless the archive has it. `followed` is the same loss if new events directly
+        // follow it, and otherwise null.
         StoredLoss followed = followed(e, loaded);
         // First find the holes. Two kinds of missing ordinals are no new holes, and go into `known`: void ones, and the
         // free ordinal of a recorded loss that an event follows.
@@ -243,9 +286,10 @@ final class LossRules {
                         || (hasEnd && stored.ordinal() > loaded.lastOrdinal())
                         || (!stored.isPassedOver() && stored.ordinal() == holes.last))) {
             // The recorded loss is found again, in one of three ways: an event follows it, it is still the stripe's
-            // end, or it is the highest hole. Readers may have got its ends already, so it keeps them. Only a further
-            // loss widens the range. The recorded loss `isAlone` if there is no sign of one: no hole, no lost archive
-            // file, and no ordinal missing just before its free ordinal.
+            // end, or it is the highest hole. Readers may have seen its ends already, so the range takes these ends.
+            // Only a further loss widens the range.
+            // True if there is no sign of a further loss: no hole, no lost archive file, and no ordinal missing just
+            // before the free ordinal.
             boolean isAlone = holes.last == 0
                     && e.archived().endOrdinal() == e.archived().lastOrdinal()
                     && (followed != null || stored.ordinal() == loaded.lastOrdinal() + 1);
@@ -257,7 +301,7 @@ final class LossRules {
             // loss's events, so that the hole now begins later. Keep the recorded start.
             after = Position.min(after, stored.from());
         }
-        // Widen the range by a loss at the end, and by one that the archive has recorded.
+        // Widen the range by a loss at the end, and by the record of a loss that lies after the archive's last event.
         through = Position.max(through, atEnd);
         Gap archived = e.archived().lossAtEnd();
         if (archived != null) {
@@ -268,24 +312,28 @@ final class LossRules {
         if (hasEnd) {
             return Losses.of(loss(e, after, through, loaded.lastOrdinal() + 1, Loss.Kind.END));
         }
-        // Nothing is lost at the end. Report the recorded loss, and the range of the holes unless that loss covers it.
-        Losses ends = followed == null || (loaded.isWindowed() && holes.last > followed.ordinal())
+        // Nothing is lost at the end. `recordedOnly` has the recorded loss if events follow it. With a window it stays
+        // empty if there is a later hole, because the range of the holes then includes the recorded loss. Return it
+        // alone if there is no range, or if the range is exactly that loss.
+        Losses recordedOnly = followed == null || (loaded.isWindowed() && holes.last > followed.ordinal())
                 ? Losses.NONE
                 : Losses.of(loss(e, followed.from(), followed.through(), followed.ordinal(), Loss.Kind.END));
-        if (through.equals(Position.ZERO) || ends.ofAcknowledged().contains(new Gap(after, through, Gap.Reason.LOST))) {
-            return ends;
+        if (through.equals(Position.ZERO)
+                || recordedOnly.ofAcknowledged().contains(new Gap(after, through, Gap.Reason.LOST))) {
+            return recordedOnly;
         }
         // The loss's last ordinal. It is 0 here if the range comes only from the archive's record, and the loss then
         // takes the archive's last ordinal.
-        long last = Math.max(holes.last, ends.freeOrdinal());
+        long last = Math.max(holes.last, recordedOnly.freeOrdinal());
         Loss all = loss(
                 e, after, through, last > 0 ? last : Math.max(1, e.archived().endOrdinal()), Loss.Kind.HOLE);
-        // Set the loss's state. With a window, the next opening might find other ends, so the loss must go into the
-        // stream's record. Without one, the events around a hole mark its ends for good, and the loss counts as
-        // recorded. A loss that only the archive has shown is archived already.
-        boolean needsRecord = loaded.isWindowed() && holes.last > ends.freeOrdinal();
+        // Set the loss's state, which decides whether the keeper writes the loss to the stream's record:
+        // - FOUND, so it is written: a new hole with a window. The next opening might compute other ends.
+        // - RECORDED: without a window, the events around a hole fix its ends for good.
+        // - ARCHIVED: the range comes only from the archive's record.
+        boolean needsRecord = loaded.isWindowed() && holes.last > recordedOnly.freeOrdinal();
         return Losses.of(needsRecord ? all : all.with(last > 0 ? Loss.State.RECORDED : Loss.State.ARCHIVED))
-                .and(ends.all());
+                .and(recordedOnly.all());
     }
 
     /**
@@ -311,9 +359,9 @@ final class LossRules {
     }
 
     /**
-     * The recorded loss, if it was at the stripe's end and an event directly follows it now; otherwise null. The result
-     * is null too if the loss's events are back, or if more is missing before the next event. An older version may have
-     * found a further loss there, and recorded nothing.
+     * The recorded loss, if it was a loss at the end, and a new event directly follows it now; otherwise null. The
+     * result is also null if the lost events are back, or if more is missing before the next event. The latter happens
+     * if an older version has found a further loss there, because such a version records no losses.
      */
     private static @Nullable StoredLoss followed(StripeEvidence e, Loaded loaded) {
         StoredLoss stored = mayBeFollowed(e);
@@ -355,8 +403,8 @@ final class LossRules {
     }
 
     /**
-     * The holes in a stream with a window. A missing event may have had any id from the start of its window to the
-     * arrival of a later event.
+     * The holes in a stream with a window. The neighbouring ordinals don't show where a missing event was, because the
+     * window may have sorted it earlier. So the range is wide: it begins below all unfolded events.
      */
     private static Holes holesInWindow(Archived archived, Loaded loaded, OrdinalSet known) {
         Position lastEntry = Position.ZERO;
@@ -364,15 +412,15 @@ final class LossRules {
             known.add(event.ordinal());
             lastEntry = event.entry();
         }
-        // Search two ranges. With a window, earlier arrivals may be folded later, so some ordinals below the archive's
-        // highest one are still unarchived, and must be in Redis. The second range lies above the archive's highest
-        // ordinal.
+        // Ordinals follow the arrival, and the fold follows the ids. So the archive may have 1 to 6 and 8, while 7 is
+        // still unfolded. Redis must then have 7, which belowArchived checks, and everything from 9 to the newest
+        // ordinal, which aboveArchived checks. Each is the highest missing ordinal, or 0.
         long belowArchived = archived.unarchivedOrdinals().stream()
                 .mapToLong(open -> lastHole(known, open.first() - 1, open.last() + 1))
                 .reduce(0, Math::max);
         long aboveArchived = lastHole(known, archived.lastOrdinal(), loaded.lastOrdinal() + 1);
-        // A missing event with such an unarchived ordinal may have had any id up to the fence. A missing event above
-        // the archive's ordinals arrived before the newest entry, so its id lies below that entry.
+        // Find the range's end. In the first case, the missing event may have had any id up to the fence. In the
+        // second, it arrived before the newest entry, so its id lies below that entry.
         Position through = belowArchived > 0
                 ? loaded.lastId()
                 : when(aboveArchived > 0, Position.max(archived.watermark(), EventId.lastBelow(lastEntry)));

@@ -12,8 +12,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Makes chunks that hold their events only as the block that Redis got, in about a quarter of the memory. The fold writes a large block as it is,
- * so the events of a stream without readers are never inflated. One for each keeper, on its event loop.
+ * Makes chunks that hold their events only as a pack, the compressed block that Redis got. One for each keeper, on its
+ * event loop.
+ *
+ * <p>An ordinary chunk has the JSON of all its events in one byte array, the <i>slab</i>. These chunks drop the slab,
+ * and need about a quarter of the memory. The slab is rebuilt from the block if somebody reads the events. The fold
+ * writes a large block as it is, so the events of a stream without readers are never decompressed.
  */
 public final class PackedChunks {
     /** With fewer events, a chunk of their own saves too little. */
@@ -41,10 +45,12 @@ public final class PackedChunks {
         events.forEach(builder::add);
         scratch = builder.view().slab();
         byte[] block = pack.bytes();
+        // The second argument is true if the block is large enough for the fold to write it unchanged.
         return builder.sealWithoutSlab(
                 block, pack.inflatedBytes() >= Block.KEPT_BYTES_MIN, chunk -> slab(chunk, block));
     }
 
+    /** Decompresses the block, and builds the chunk's slab again. */
     private static byte[] slab(Chunk chunk, byte[] block) {
         BlockRows rows =
                 Objects.requireNonNull(Objects.requireNonNull(Block.of(block)).rows());

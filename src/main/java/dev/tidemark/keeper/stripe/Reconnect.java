@@ -16,16 +16,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resumes a stripe that was cut off from its live log. First comes the fence, after which Redis refuses all writes that
- * may still be in flight. Then the entries that Redis really holds are read. Also remembers since when the stripe is
- * cut off, and why; the keeper's state shows whether it still is. Owned by the {@link StripeKeeper}; on the keeper's
- * event loop.
+ * Resumes a stripe that was cut off from its live log. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * One <i>try</i> ({@link #resume}) has these steps, and the keeper repeats it until it succeeds:
  *
- * <p>Redis may come back with less than it has acknowledged. Memory still has those events, but they are lost if this
- * process dies before they are safe elsewhere. So Redis must keep evidence. An ordinary fence has a reserved sequence,
- * which shows the next opening that nothing is missing below it. A fence that <i>marks a loss</i> looks like the id of
- * an entry that is gone, so the next opening reports a gap. Each reconnect replaces the fence, and has to decide again
- * which kind to use.
+ * <ol>
+ *   <li>Check that the stripe's key in Redis is still its own, and whether the key has lost entries.
+ *   <li>Fence the key. Redis then refuses all appends that may still be under way.
+ *   <li>Read the entries after the last acknowledged one. They show which of the appends in flight were stored.
+ * </ol>
+ *
+ * <p>Usually the key has lost nothing, and the fence is an ordinary one. But Redis may come back with less than it has
+ * acknowledged. Memory still has those events, yet they are lost if this process dies before they are archived. The
+ * next opening must then report a gap. So the fence <i>marks a loss</i>: it looks like the id of an entry that is gone.
+ * Each reconnect replaces the fence, so later fences must mark the loss too. That ends when a new event is appended, or
+ * with {@link #markArchived}.
+ *
+ * <p>The opposite happens too: a Redis that is restored from a backup brings back entries that were lost. Step 1
+ * removes these <i>returned entries</i>, because their ordinals belong to other events by now.
  */
 public final class Reconnect {
     private static final Logger LOG = LoggerFactory.getLogger(Reconnect.class);
@@ -36,7 +43,9 @@ public final class Reconnect {
     private final StripeContext context;
     private final StripeMemory memory;
 
+    /** Monotonic time at which the stripe was last cut off. */
     private long sinceNs;
+    /** Monotonic time before which no further try begins. */
     private long retryAtNs;
     /** The error response of Redis that made the last try fail; null if there was none. */
     private @Nullable LiveLogException refusal;
@@ -44,9 +53,10 @@ public final class Reconnect {
     /** The failure of the last try, which is logged once; empty if the last try succeeded. */
     private String trouble = "";
 
-    /** The stripe's last entry at its opening. {@link #startPosition} is the key's last id at that time. */
+    /** The stripe's last entry at its opening. */
     private Position startEntry = Position.ZERO;
 
+    /** The key's last id at the opening, before the opening's fence. */
     private Position startPosition = Position.ZERO;
     /**
      * The stripe's newest ordinal at the time when Redis was found to have lost entries; -1 if there is no such loss.
@@ -54,12 +64,9 @@ public final class Reconnect {
      */
     private long lastOrdinalAtLoss = -1;
 
-    /**
-     * The rules that recognize lost entries if a restored Redis brings them back. Their ordinals are assigned again by
-     * then, so these entries must be removed. These are the rules that the opening has derived.
-     */
+    /** The rules for returned entries that the opening has derived. */
     private ReturnedEntryRules returnedRulesAtOpening = ReturnedEntryRules.NONE;
-    /** {@link #returnedRulesAtOpening}, extended by the ordinals of the appends that the last fence has shut out. */
+    /** {@link #returnedRulesAtOpening}, and one more rule for the appends that the last fence has made Redis refuse. */
     private ReturnedEntryRules returnedRules = ReturnedEntryRules.NONE;
 
     /** True if the last try found that Redis has less than was acknowledged. */
@@ -67,7 +74,7 @@ public final class Reconnect {
 
     /** The last fence if it marks a loss; otherwise {@link Position#ZERO}. */
     private Position lossFence = Position.ZERO;
-    /** True if the archive has all events, so that the next fence needn't mark a loss. */
+    /** True from {@link #markArchived} until the next successful try, whose fence is then an ordinary one. */
     private boolean isArchived;
 
     Reconnect(StripeContext context, StripeMemory memory) {
@@ -105,8 +112,9 @@ public final class Reconnect {
     Future<List<Event>> resume(StripeAppender appender) {
         redisLostEntries = false;
         Position lastEntry = memory.lastEntry();
-        // True if an earlier reconnect found entries missing, and nothing was appended since. A fold alone doesn't end
-        // this state: in a cluster, the next owner has only what was uploaded. markArchived() ends it.
+        // True if an earlier reconnect found entries missing, and nothing was appended since. A fold alone doesn't make
+        // the events safe: in a cluster, the next owner has only what was uploaded to the tier. So the fence marks the
+        // loss until markArchived() is called.
         boolean stillLacking = memory.lastOrdinal() == lastOrdinalAtLoss;
         // True if the opening skipped an ordinal for a loss at the end, and no event has followed yet.
         boolean endsWithLoss = memory.losses().freeOrdinal() > memory.lastOrdinal();
@@ -148,8 +156,8 @@ public final class Reconnect {
     }
 
     /**
-     * Removes lost entries that have returned. Reads nothing if the key ends with the last acknowledged entry, unless
-     * that entry is one of the lost.
+     * Moves returned entries to quarantine, and returns the key's state after that. Usually the key ends with the last
+     * acknowledged entry, and no rule matches that entry. Nothing needs to be read then.
      */
     private Future<LiveLogState> withoutReturned(StripeAppender appender, LiveLogState there) {
         boolean isCurrent = there.last().equals(context.acknowledged.entry())
@@ -158,8 +166,11 @@ public final class Reconnect {
     }
 
     /**
-     * A fence that marks a loss. If the stripe ends with a known loss, the fence names that one: everything that Redis
-     * can lack lies below its end.
+     * A fence that marks a loss. Usually that is simply the next event id, for which no entry is written.
+     *
+     * @param endsWithLoss true if the opening has found a loss at the stripe's end, and no event has followed. Redis
+     *     can't lack anything newer then. So the fence gets that loss's fingerprint, and the next opening reports no
+     *     second loss
      */
     private Position fenceForLoss(boolean endsWithLoss) {
         return endsWithLoss
@@ -167,9 +178,11 @@ public final class Reconnect {
                 : context.mint.next(0);
     }
 
+    /** True if the key's state {@code there} shows that Redis has lost acknowledged entries. */
     private boolean redisLostEntries(LiveLogState there, Position lastEntry) {
-        // All stripes share the watermark, so a stripe without new events since the opening may correctly stand below
-        // it. The position that its key had at the opening counts then.
+        // `known` is an id that the key has certainly reached. Usually that is lastEntry. But before the first append,
+        // lastEntry may just be the watermark, which other stripes have moved beyond this key's last id. So use the
+        // key's last id at the opening then.
         Position known = lastEntry.equals(startEntry) ? startPosition : lastEntry;
         boolean newestIsGone =
                 lastEntry.isAfter(memory.watermark()) && there.last().isBefore(lastEntry);
@@ -179,8 +192,8 @@ public final class Reconnect {
     }
 
     /**
-     * Records that the archive has all events durably. True if the key's fence still marks a loss; the next fence then
-     * removes that marker.
+     * Records that the archive has all events of the stripe, before the stream becomes idle. Returns true if the key's
+     * fence still marks a loss. The caller must then fence again, and that fence will be an ordinary one.
      */
     boolean markArchived() {
         isArchived = lossFence.isAfter(memory.lastEvent());

@@ -13,21 +13,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recognizes lost entries that come back when Redis is restored from a backup. The ordinals of lost entries are
- * assigned again, so readers and the fold would mistake a returned entry for a later event. Returned entries are always
- * the newest of their key, because each new connection removes them before it appends.
+ * Recognizes <i>returned entries</i>: lost entries that come back when Redis is restored from a backup. Immutable.
+ *
+ * <p>Example: Redis loses the entries 8 to 10. The stripe reports a gap, skips ordinal 8 for it, and gives 9 and 10 to
+ * new events. Later, an operator restores a backup with the old entries 8 to 10. Readers and the fold would mistake
+ * those for the new events. Only their ids differ: the new events lie above the gap. So a rule says: an entry with
+ * ordinal 8 or higher, and an id up to the gap's end, is a returned one.
+ *
+ * <p>Returned entries are always the newest of their key, because each new connection removes them before it appends.
+ *
+ * @param excluded the rules; an entry is a returned one if any of them matches
  */
 record ReturnedEntryRules(List<Excluded> excluded) {
     private static final Logger LOG = LoggerFactory.getLogger(ReturnedEntryRules.class);
 
     static final ReturnedEntryRules NONE = new ReturnedEntryRules(List.of());
 
-    /** The stripe has no entry between two positions with this ordinal or a higher one. */
+    /**
+     * One rule. It matches an entry with at least this ordinal, whose id is above {@code after} and at most
+     * {@code through}.
+     */
     record Excluded(long ordinal, Position after, Position through) {}
 
     /**
-     * The rules that follow from the archive. It has all entries up to the watermark. In a stream of one stripe, its
-     * last ordinal arrived no earlier than the watermark.
+     * The rules that follow from the archive. The archive has all entries up to the watermark, so an entry there can't
+     * have a higher ordinal than the archive's last one.
      */
     static ReturnedEntryRules of(Archived archived, int stripes) {
         // Example: the archive ends with ordinal 50 at W. Then an entry at or below W with ordinal 51 or higher is a
@@ -38,12 +48,12 @@ record ReturnedEntryRules(List<Excluded> excluded) {
                 : unarchived;
     }
 
-    /** Adds that an ordinal and all higher ones belong to entries above a position. */
+    /** Adds a rule: valid entries with this ordinal or a higher one lie above the position {@code above}. */
     ReturnedEntryRules and(long ordinal, Position above) {
         return and(new Excluded(ordinal, Position.ZERO, above));
     }
 
-    /** Adds that the stripe has no entry at all between two positions. */
+    /** Adds a rule: no valid entry lies between the two positions, whatever its ordinal. */
     ReturnedEntryRules andNoneBetween(Position after, Position through) {
         return and(new Excluded(1, after, through));
     }
@@ -59,13 +69,20 @@ record ReturnedEntryRules(List<Excluded> excluded) {
     }
 
     /**
-     * Adds a rule for the case of two losses in a row. Say that events 8 and 9 are lost, and new events get the
-     * ordinals 9 and 10. These are lost too, the first two return with a backup, and are archived. If a later backup
-     * brings back the second pair, it lies above the watermark but repeats an archived ordinal.
+     * Adds a rule for the case of two losses in a row:
      *
-     * <p>The rule excludes all entries from the first such repeat to the end of the recorded loss.
+     * <ol>
+     *   <li>The events A and B, with the ordinals 8 and 9, are lost.
+     *   <li>The new events C and D get the ordinals 9 and 10, and are lost too.
+     *   <li>A backup brings back A and B, and they are archived.
+     *   <li>A later backup brings back C and D. They lie above the watermark, so the rules of {@link #of} don't match.
+     *       But C repeats the archived ordinal 9.
+     * </ol>
+     *
+     * <p>The new rule matches all entries from the first such repeat to the end of the loss.
      *
      * @param unfolded the first entries above the watermark
+     * @param loss the loss in the stream's record
      */
     ReturnedEntryRules andRepeats(List<Event> unfolded, Archived archived, StoredLoss loss) {
         return unfolded.stream()
@@ -80,7 +97,8 @@ record ReturnedEntryRules(List<Excluded> excluded) {
 
     /** Moves the returned entries of a key to quarantine, and returns its state after that. On the keeper's event loop. */
     Future<LiveLogState> removeReturned(StripeContext context, StripeAppender appender, LiveLogState key) {
-        // The highest ordinal matches every rule. So this skips the read if no rule covers the newest entry's id.
+        // Skip the read if no rule covers the id of the newest entry. That entry's ordinal isn't known here, so ask
+        // with MAX_VALUE, which is high enough for every rule.
         if (key.last().equals(Position.ZERO) || !isReturned(Long.MAX_VALUE, key.last())) {
             return Future.succeededFuture(key);
         }
@@ -100,6 +118,9 @@ record ReturnedEntryRules(List<Excluded> excluded) {
     /**
      * Reads backwards until an entry belongs to the stripe, and returns the oldest returned entry; {@link Position#MAX}
      * if there is none.
+     *
+     * @param below the position below which the next page is read; {@link Position#MAX} at first
+     * @param found the oldest returned entry of the earlier pages; {@link Position#MAX} at first
      */
     private Future<Position> oldestReturned(
             StripeContext context, StripeAppender appender, Position below, Position found) {

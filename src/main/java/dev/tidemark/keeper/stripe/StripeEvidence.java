@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * raises the last id of the stripe's Redis key, so that Redis refuses late appends. That overwrites the old last id,
  * which may be evidence of a loss.
  *
- * @param recorded the stripe's last loss in the stream's record; null if there is none
+ * @param start how the previous process has ended
+ * @param archived the end of the stripe in the archive
+ * @param recorded the loss that an earlier opening has written to the stream's record; null if there is none
+ * @param key the state of the stripe's live log in Redis
  */
 record StripeEvidence(
         Stripe stripe,
@@ -24,13 +27,17 @@ record StripeEvidence(
         @Nullable StoredLoss recorded,
         Key key) {
 
-    /** @param isEndKnown true if this process has created the stream, or if the archive has its finish */
+    /**
+     * @param isEndKnown true if no events can be lost at the stripe's end: this process has created the stream, or the
+     *     archive has the stream's finish
+     */
     record Stripe(int index, int stripes, boolean isYoung, boolean isEndKnown) {}
 
     /**
      * @param lastId the highest id that the previous process may have assigned
      * @param isAllFolded true if the previous process stopped cleanly, with everything folded
-     * @param suspected end of the losses that may have hit all streams of the shard, or the whole member
+     * @param suspected any stream of the shard, or this member, may have lost its newest events up to this position,
+     *     for example because the data directory is an older copy
      */
     record Start(Position lastId, boolean isAllFolded, Position suspected) {}
 
@@ -43,16 +50,22 @@ record StripeEvidence(
     record Acknowledged(Position entry, long ordinal, boolean isExact) {}
 
     /**
-     * @param newestOrdinal of the newest entry; 0 if there is none, if that entry is foreign, or if no rule needs it
+     * The state of the stripe's key in Redis.
+     *
+     * @param newestOrdinal the ordinal of the key's newest entry; 0 if there is none, if that entry is foreign, or if
+     *     no rule needs the ordinal
      * @param copiedWatermark the watermark that a fold has written to Redis; {@link Position#ZERO} if no rule needs it
      */
     record Key(LiveLogState state, long newestOrdinal, Position copiedWatermark) {}
 
     /**
-     * The facts that the load adds.
+     * The facts that are known only after the fence, when the opening has loaded the key's newest entries.
      *
      * @param events the newest entries, oldest first; all unfolded ones if {@code isWindowed}
-     * @param after position below the events that follow {@code afterOrdinal}
+     * @param isWindowed true if an acceptance window may have sorted the events
+     * @param after a position below all events with an ordinal above {@code afterOrdinal}. If the first of these events
+     *     is lost, the gap begins there
+     * @param afterOrdinal the ordinal after which the search for missing ordinals begins, unless {@code isWindowed}
      * @param lastOrdinal the highest ordinal in the archive and among the events
      * @param aroundRecorded the entries next to the end of the recorded loss, at most one on each side
      * @param lastId the highest id that an event from before the fence can have

@@ -8,20 +8,30 @@ import dev.tidemark.keeper.append.AppendQueue;
 import dev.tidemark.runtime.Clock;
 
 /**
- * The position up to which a stripe's order is final: no new event gets an id at or below it. It never goes back. In a
- * stream with one stripe and no acceptance window, it is the newest event. Owned by the {@link StripeMemory}; on the
- * keeper's event loop.
+ * The position up to which a stripe's order is final: no new event gets an id at or below it. It never goes back. Owned
+ * by the {@link StripeMemory}; on the keeper's event loop.
  *
- * <p>In other streams, it is the lowest of three positions: just below the lowest id in flight, the end of the last
- * millisecond before clock − window, and the stream's newest event. So the frontier doesn't advance while nothing is
- * stored, and a clock that was wrong meanwhile leaves no trace.
+ * <p>With one stripe and no acceptance window, the frontier is simply the newest event. With a window or with several
+ * stripes, it is usually the lowest of three positions:
  *
- * <p>A member of a spread stream counts the position that it was asked to reach as the stream's newest event.
+ * <ul>
+ *   <li>The clock minus the window. With a window of 5 s at 12:00:20, a new event may still be sorted in at 12:00:15.
+ *   <li>Just below the lowest id in flight, because Redis may still store that event.
+ *   <li>The newest event of the whole stream. So the frontier rests while nothing is appended. Otherwise a clock that
+ *       jumps ahead for a while would take the frontier with it, and with the frontier all later ids.
+ * </ul>
+ *
+ * <p>Ids can be <i>ahead of the clock</i>: after a kill they begin at the id reservation, which lies in the future. The
+ * clock then says too little, and {@link #advance} also goes by the newest entry.
+ *
+ * <p>A member of a spread stream may be asked to <i>reach</i> another member's event: to move its own frontier up to
+ * there, so that a reader can merge the members. That position then counts as the stream's newest event.
  */
 public final class StripeFrontier {
     /**
-     * Shortest pause between two steps that put a member's ids ahead of the clock. So members can't push each other
-     * ever further ahead.
+     * Shortest pause between two <i>steps</i>. A step moves the time of new ids one millisecond past an event of
+     * another stripe or member, and ahead of the clock. With at most one step in 2 ms, the clock catches up. Without a
+     * pause, stripes or members could push each other ever further ahead.
      */
     private static final long STEP_AHEAD_MS = 2;
 
@@ -33,16 +43,13 @@ public final class StripeFrontier {
     private Position frontier;
     /** Id of the newest acknowledged event. */
     private Position tail;
-    /**
-     * The newest acknowledged entry of the stream that this stripe knows of. {@link #newestNs} is when it learned of
-     * that entry.
-     */
+    /** The newest acknowledged entry of any stripe of the stream, as far as this stripe knows. */
     private Position newest;
 
     /** Monotonic time at which {@link #newest} last changed. */
     private long newestNs;
 
-    /** The wall clock minus the window: events that claim a later time are inside the window. */
+    /** The wall clock minus the window. An event whose own time is at least this is inside the window. */
     private long openFromMs = Long.MIN_VALUE;
 
     /** Monotonic time of the last step that put ids ahead of the clock. */
@@ -74,7 +81,7 @@ public final class StripeFrontier {
         return tail;
     }
 
-    /** Earliest claimed time inside the window, when the frontier was last moved. */
+    /** The earliest time of an event that is inside the window, as of the last {@link #advance}. */
     long openFromMs() {
         return openFromMs;
     }
@@ -101,7 +108,7 @@ public final class StripeFrontier {
     /**
      * Moves the frontier as far as possible now.
      *
-     * @param windowed true if an event may come below existing ones
+     * @param windowed true if the stripe's memory has an acceptance window. That stays so if the setting is removed
      */
     void advance(boolean windowed) {
         boolean several = stream.stripes() > 1;
@@ -114,7 +121,8 @@ public final class StripeFrontier {
         }
         long windowMs = stream.settings().acceptanceWindowMs();
         Position streamNewest = several ? stream.newest() : Position.max(tail, stream.reached());
-        // This stripe's new ids must not lie before the stream's newest event, and need a reservation there.
+        // The frontier may move up to the stream's newest event. So this stripe's new ids must not lie before that
+        // event, and the id reservation must cover that time.
         context.raiseIdTime(streamNewest.ms());
         context.loop.reservation.raiseIfNear(streamNewest.ms());
         reached(streamNewest);
@@ -155,13 +163,15 @@ public final class StripeFrontier {
         }
     }
 
-    /** Moves the frontier of a member without a window to another member's event, as far as possible now. */
+    /**
+     * Moves the frontier of a member without a window towards {@code target}, the position that it was asked to reach.
+     */
     private void reach(Position target) {
         if (!target.isAfter(frontier)) {
             return;
         }
-        // To make the target final, all new ids must lie in a later millisecond. If that is ahead of the present time
-        // for ids, it is a step ahead, and those are limited. A later tick tries again.
+        // To make the target final, all new ids must lie in a later millisecond. If the time for new ids isn't there
+        // yet, this takes a step; see STEP_AHEAD_MS. If the last step was too recent, a later tick tries again.
         long aboveMs = target.ms() + 1;
         if (aboveMs > context.nowMs()) {
             if (context.sinceMs(steppedNs) < STEP_AHEAD_MS) {
@@ -174,7 +184,10 @@ public final class StripeFrontier {
         raise(Position.min(target, EventId.lastBefore(context.loop.reservation.limitMs() - 1)));
     }
 
-    /** Moves the frontier to {@code target}, or as near as the appends in flight allow. A stopped keeper's frontier stays for its successor. */
+    /**
+     * Moves the frontier to {@code target}, or as near as the appends in flight allow. Once the keeper has stopped, the
+     * frontier stays where it is, because the next process begins there.
+     */
     void raise(Position target) {
         if (context.loop.isStopped()) {
             return;

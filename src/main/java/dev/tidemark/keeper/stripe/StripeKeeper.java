@@ -28,13 +28,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The single owner of a stripe. Assigns each event an id and an ordinal, appends the event to Redis, and then keeps it
- * in memory for readers and the fold.
+ * in memory for readers and the fold. Everything here runs on the keeper's event loop.
  *
- * <p>An append first enters the {@link AppendQueue}, where it waits, is refused, or continues. {@link EventNumbering}
- * assigns the ids and ordinals, and Redis stores the events. Redis responds in order. {@link StripeMemory} then
- * publishes the events, and only after that the client gets its response: an acknowledged event is always stored and
- * visible. These parts share a {@link StripeContext}, and none of them knows the keeper. The keeper's state decides
- * what happens when:
+ * <p>The usual path of an append:
+ *
+ * <ol>
+ *   <li>{@link #append} sends it at once, or lets it wait in the {@link AppendQueue}, for example until the stripe is
+ *       open.
+ *   <li>{@link #send} has {@link EventNumbering} assign the ids and ordinals, and writes the events to Redis. The
+ *       append is now <i>in flight</i>. Several appends may be in flight, and Redis responds in order.
+ *   <li>{@link #acknowledged} publishes the events in {@link StripeMemory}, and only then responds to the client. So an
+ *       acknowledged event is always stored and visible.
+ * </ol>
+ *
+ * <p>Appends are sent only in the state OPEN:
  *
  * <pre>
  *          append or read              opened                 connection lost, key gone, foreign id
@@ -42,13 +49,18 @@ import org.slf4j.LoggerFactory;
  *    ^                       │                     ^                                       │ connected, all
  *    └────── failed ─────────┘                     └──────────── RESUMING <────────────────┘ responses in
  *                                                   fenced, outcome of appends in flight known
+ *
+ *   RESUMING ──> PARTED    the fence or the read after it has failed
+ *   any state ─> CLOSED    by close(), or after an unexpected exception
  * </pre>
  *
- * A lost connection leaves the outcome of the appends in flight unknown. So the stripe is fenced before anything else is appended: Redis then
- * refuses whatever the old connection may still deliver. After that, the keeper reads what Redis really holds, acknowledges the appends
- * that are there, and sends the others again.
+ * <p>PARTED is the state that the glossary calls <i>cut off</i>. A lost connection leaves the outcome of the appends in
+ * flight unknown. So the stripe is fenced before anything else is appended: Redis then refuses whatever the old
+ * connection may still deliver. After that, the keeper reads what Redis really holds, acknowledges the appends that are
+ * there, and sends the others again.
  *
- * <p>After an unexpected failure a new keeper takes over; see {@link KeeperFailure}. Everything here runs on the keeper's event loop.
+ * <p>After an unexpected exception, the state of this object isn't trusted. So each step runs inside {@link #guard},
+ * which closes this keeper and lets a new one take over; see {@link KeeperFailure}.
  */
 public final class StripeKeeper extends StripeOwner {
     private static final Logger LOG = LoggerFactory.getLogger(StripeKeeper.class);
@@ -77,7 +89,12 @@ public final class StripeKeeper extends StripeOwner {
         CLOSED
     }
 
+    /**
+     * Runs all stripes of this event loop. {@link Keeper#watch} asks it to call {@link #tick} while this stripe has a
+     * deadline, so that call follows each step that may have set one.
+     */
     private final Keeper keeper;
+
     private final EventNumbering numbering;
     private final Reconnect reconnect;
     private final ForeignEntryCheck foreignEntries;
@@ -91,7 +108,9 @@ public final class StripeKeeper extends StripeOwner {
     /** Completes with the outcome of the opening that is in progress, or that comes next. */
     private Promise<Void> opening = Promise.promise();
 
-    /** The last opening or resumption. If it is still in progress, it may create the key. */
+    /**
+     * The last opening or resumption. {@link #close} waits for it, because either may create the stripe's key in Redis.
+     */
     private Future<Void> lastTransition = Future.succeededFuture();
 
     /** @param lastFailure the failure of the keeper that this one replaces */
@@ -144,6 +163,7 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
+    /** Assigns the append's ids and writes it to Redis, unless the queue refuses it or makes it wait. */
     private void send(PendingAppend append) {
         StripeAppender appender = loop.appender();
         if (appender == null) {
@@ -163,12 +183,16 @@ public final class StripeKeeper extends StripeOwner {
                     }));
             loop.appendSent();
         } else {
-            // The append was refused, or waits: for reserved ids, or for its producer's history.
+            // The queue has refused the append, or keeps it for later. One reason to wait is that the producer's
+            // earlier requests aren't loaded yet, so begin that load if necessary.
             restoreProducers();
         }
     }
 
-    /** Sends the appends that have waited for others of their producer, then those that have waited for the stripe. */
+    /**
+     * Sends the waiting appends that can go now. First come those that have waited for an earlier request of their
+     * producer. Then come those in the stripe's own queue, in order, as long as the id reservation covers their ids.
+     */
     private void sendWaiting() {
         PendingAppend next = queue.nextReady();
         while (next != null) {
@@ -187,7 +211,10 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
-    /** Looks up the stored requests of producers, when the first request of a producer arrives after the opening. */
+    /**
+     * Loads the producers' requests from before the opening, so that a retry of one of them is recognized. This happens
+     * only once an append of a producer needs them.
+     */
     private void restoreProducers() {
         StripeAppender appender = loop.appender();
         if (state == State.OPEN && appender != null && queue.wantsHistory()) {
@@ -213,14 +240,16 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
+    /** Records an append that Redis has stored: in memory, and as the stripe's last acknowledged entry. */
     private void store(PendingAppend append) {
         memory.store(append.entries);
         numbering.stored(append);
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
         context.acknowledged.acknowledged(last.entry(), last.ordinal());
-        // After an opening that found a loss, the stored acknowledgement may not have been the stripe's last. This one
-        // certainly is.
+        // context.acknowledged notes the last acknowledged entry in the data directory, for the next start. After an
+        // opening that found a loss, the note was uncertain: later entries may have existed. This entry is certainly
+        // the last one.
         context.acknowledged.setCertain(true);
         queue.stored(append);
         if (append.finishes) {
@@ -229,8 +258,8 @@ public final class StripeKeeper extends StripeOwner {
     }
 
     /**
-     * Requests an immediate fold of a finished stream. Until the finish is folded, a loss of Redis would reopen the
-     * stream.
+     * Requests an immediate fold of a finished stream. Until the finish is folded, Redis could lose it, and the stream
+     * would accept appends again.
      */
     private void foldIfFinished() {
         if (stream.finish() != null) {
@@ -247,7 +276,10 @@ public final class StripeKeeper extends StripeOwner {
         if (state == State.CLOSED) {
             return;
         }
-        // Three cases: Redis may have stored the append, has refused it until a fence, or has certainly not stored it.
+        // There are three cases:
+        // 1. Redis may have stored the append, as when the connection broke. The read after the next fence decides.
+        // 2. Redis has refused the append, but will take it after a new fence.
+        // 3. The append has certainly not been stored, and a fence wouldn't help.
         if (!failure.kind().notExecuted()) {
             append.decidedByFence = true;
             disconnect();
@@ -276,6 +308,7 @@ public final class StripeKeeper extends StripeOwner {
         }
     }
 
+    /** Continues the work that may have waited for a response of Redis: the fence, or further appends. */
     private void afterResponse() {
         if (state == State.PARTED) {
             tryResume();
@@ -292,7 +325,8 @@ public final class StripeKeeper extends StripeOwner {
     /**
      * Runs a step, and treats any exception as a {@link KeeperFailure}.
      *
-     * @param concerned appends that the step handles, and that are held nowhere else
+     * @param concerned the appends that the step handles. The queue may not have them, so they must be failed
+     *     separately if the step throws
      */
     private void guard(List<PendingAppend> concerned, Runnable step) {
         try {
@@ -349,6 +383,7 @@ public final class StripeKeeper extends StripeOwner {
         return outcome;
     }
 
+    /** Writes the opening's loss to the stream's record, unless the stripe was closed meanwhile. */
     private Future<StripeOpening> storeLoss(StripeOpening found) {
         if (state != State.OPENING) {
             return Future.succeededFuture(found);
@@ -358,11 +393,13 @@ public final class StripeKeeper extends StripeOwner {
         return stored.map(found);
     }
 
+    /** Hands the opening's result to all parts of the keeper, and sends the appends that have waited. */
     private void opened(StripeOpening found) {
         loop.opened();
         found.noteNewest();
         context.published.liveLogAtOpening = found.liveLog();
-        // Publish the finish. After a loss, also publish a null: a finish that was known earlier may be lost.
+        // Publish the stream's finish. After a loss, do so even if the opening has found none: a finish that was known
+        // earlier may be among the lost events.
         if (found.finish != null || !found.losses.all().isEmpty()) {
             stream.life.setFinish(found.finish);
         }
@@ -418,6 +455,10 @@ public final class StripeKeeper extends StripeOwner {
         disconnect();
     }
 
+    /**
+     * Enters the state PARTED, so that nothing is sent until the next fence. The connection itself isn't closed, and
+     * may be intact: this is also the way to request a new fence.
+     */
     private void disconnect() {
         if (state == State.OPEN || state == State.RESUMING) {
             // Remember the time if appends are under way, because they may still reach Redis later. Setting the lowest
@@ -450,8 +491,8 @@ public final class StripeKeeper extends StripeOwner {
                 memory.endWindow();
             }
             if (found.succeeded()) {
-                List<PendingAppend> open = queue.drainInFlight();
-                guard(open, () -> resumed(open, found.result()));
+                List<PendingAppend> inFlight = queue.drainInFlight();
+                guard(inFlight, () -> resumed(inFlight, found.result()));
             } else {
                 reconnect.failed(found.cause());
                 become(State.PARTED);
@@ -462,13 +503,16 @@ public final class StripeKeeper extends StripeOwner {
     /**
      * Continues after a fence. Nothing can change below the fence any more, so the entries that Redis holds decide the
      * outcome of the appends in flight.
+     *
+     * @param inFlight the appends that were in flight when the stripe was cut off
+     * @param found the entries that Redis has after the last acknowledged one
      */
-    private void resumed(List<PendingAppend> open, List<Event> found) {
+    private void resumed(List<PendingAppend> inFlight, List<Event> found) {
         TreeSet<Position> entries = new TreeSet<>();
         found.forEach(event -> entries.add(event.entry()));
         List<PendingAppend> stored = new ArrayList<>();
         List<PendingAppend> notStored = new ArrayList<>();
-        for (PendingAppend append : open) {
+        for (PendingAppend append : inFlight) {
             // An append is stored atomically, so one entry is enough. Other programs may have removed some of its
             // entries since.
             Position first = entries.ceiling(append.firstEntry());
@@ -513,6 +557,7 @@ public final class StripeKeeper extends StripeOwner {
                 lossRecorder.tick();
             }
             memory.tick();
+            // Fail the appends that have waited for too long. The limit depends on what they wait for.
             long waitMs = switch (state) {
                 case OPENING -> loop.openMsMax();
                 case OPEN -> loop.queueMsMax();
@@ -581,9 +626,10 @@ public final class StripeKeeper extends StripeOwner {
                 && !memory.lastEvent().isAfter(folded)
                 && !stream.losses.atEnd().isAfter(lostThrough);
         if (isArchived && reconnect.markArchived()) {
-            // The key's last fence still marks events that Redis once lost, although the archive has them now. An idle
-            // stream's key may stay in Redis, and the next opening would report a gap. So fence again without that
-            // marker. The stream can become idle at a later check.
+            // Redis once lost events of this stripe, so the last fence has the form that indicates a loss. The archive
+            // has those events by now. But an idle stream's key may stay in Redis, and the next opening would report a
+            // gap because of that fence. So replace it with an ordinary fence. The stream can become idle at a later
+            // check.
             disconnect();
             tryResume();
             return false;

@@ -29,14 +29,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the acknowledged events of one stripe in memory, and knows how far they are final and folded. Final events lie
- * in the <i>timeline</i>, a list of chunks in id order. This class takes new events and publishes them, moves final
- * ones into the timeline, seals chunks, and releases folded ones. The timeline exists from the opening until the stripe
- * is closed. Owned by the {@link StripeKeeper}; on the keeper's event loop.
+ * Holds the acknowledged events of one stripe in memory, and knows how far they are final and folded. Owned by the
+ * stripe's {@link StripeOwner}; on the keeper's event loop.
  *
- * <p>The <i>floor</i> is the position above which memory has all events. The <i>tail</i> is the newest event's id, or
- * the end of a loss after it. With an acceptance window, a new event first waits among the window's <i>arrivals</i>, in
- * the order of arrival, and enters the timeline when the frontier passes it.
+ * <p>The usual life of an event, in a stream without an acceptance window:
+ *
+ * <ol>
+ *   <li>{@link #store} adds the event to the <i>timeline</i>, a list of chunks in id order. The newest chunk is
+ *       <i>active</i>, which means that it still grows.
+ *   <li>{@link #publish} builds a new snapshot. Only now do readers and the fold see the event.
+ *   <li>The active chunk is sealed when it is full, or by {@link #tick} when it is old enough. The fold archives only
+ *       sealed chunks.
+ *   <li>{@link #folded} learns that the chunk is archived. The chunk leaves memory once enough newer events are there
+ *       for readers ({@link TailDepth}), or earlier if memory is short ({@link #releaseOldest}).
+ * </ol>
+ *
+ * <p>With a window, a later event may still be sorted before this one. So in step 1 the event waits among the window's
+ * <i>arrivals</i>, a second store of events. It enters the timeline when the frontier has passed it.
+ *
+ * <p>Four positions describe the stripe. Memory has all events above the <i>floor</i>. The archive has all events up to
+ * the watermark. The order is final up to the frontier. The <i>tail</i> is the newest event's id, or the end of a loss
+ * after that event.
  */
 public final class StripeMemory {
     private static final Logger LOG = LoggerFactory.getLogger(StripeMemory.class);
@@ -44,7 +57,7 @@ public final class StripeMemory {
     /**
      * Maximum number of bytes that {@link #cacheOlder} takes from one read, because copying them blocks the event loop.
      */
-    private static final long REMEMBERED_BYTES_MAX = 8 << 20;
+    private static final long CACHED_BYTES_MAX = 8 << 20;
 
     private final StripeContext context;
     private final KeeperStream stream;
@@ -52,11 +65,12 @@ public final class StripeMemory {
     private final AppendQueue queue;
     private final TailDepth depth;
 
-    /** The final events, in id order. */
+    /** The final events, in id order. Null before the opening, and after the stripe is closed. */
     private @Nullable ChunkLog timeline;
 
+    /** Null before the opening. */
     private @Nullable StripeFrontier frontier;
-    /** Null if events never come below existing ones. */
+    /** Null if the stripe has no acceptance window, so that each new event is the newest. */
     private @Nullable AcceptanceWindow window;
 
     private Position watermark = Position.ZERO;
@@ -74,11 +88,12 @@ public final class StripeMemory {
     private long usedNs;
 
     /**
-     * The oldest sealed chunk that {@link MemoryEviction} knows of. {@link #place} is the stripe's entry in that class's
-     * queue.
+     * The stripe's oldest sealed chunk, as last reported to {@link MemoryEviction}. That class queues all stripes by
+     * their oldest chunks, to decide which one releases events first when memory is short.
      */
     private @Nullable Chunk oldest;
 
+    /** The stripe's entry in that queue. */
     private MemoryEviction.@Nullable Oldest place;
 
     /** @param queue the appends in flight, which hold back the frontier */
@@ -92,7 +107,7 @@ public final class StripeMemory {
 
     // ---- opening and end ----
 
-    /** Takes the events that an opening found. */
+    /** Fills memory with the events and losses that the opening has found, and sets the first frontier. */
     void open(StripeOpening opened) {
         watermark = opened.archived.watermark();
         context.published.folded = watermark;
@@ -102,9 +117,9 @@ public final class StripeMemory {
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
         timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
-        // With a window, or with other stripes or members, the frontier isn't simply the newest event: the previous
-        // process may have moved it further. In any case it begins after known losses, so that no new event falls into
-        // a gap.
+        // Choose the first frontier. Usually that is the newest event. With a window, or with other stripes or members
+        // (isMerged), the previous process may have moved the frontier beyond this stripe's newest event. In both cases
+        // the frontier begins after all known losses, so that no new event falls into a gap.
         boolean movesWithTime = opened.windowed || stream.isMerged();
         frontier = new StripeFrontier(
                 context,
@@ -121,14 +136,17 @@ public final class StripeMemory {
         usedNs = context.clock.monotonicNs();
         MemberProgress memberProgress = stream.memberProgress;
         if (memberProgress != null) {
-            // Readers of the spread stream may have learned that order is final up to this frontier. So new ids must
-            // lie in a later millisecond.
+            // The stream is a member of a spread stream. Readers may have been promised that this member stores no
+            // further event up to the frontier. So new ids must lie in a later millisecond.
             context.raiseIdTime(frontier().position().ms() + 1);
             memberProgress.opened(context.nowMs());
         }
     }
 
-    /** Opens the stripe at the archive's end, with nothing in memory. */
+    /**
+     * Opens the stripe at the archive's end, with nothing in memory. For adopted streams, which have no live log to
+     * load.
+     */
     void openEmpty(Archived archived) {
         watermark = archived.watermark();
         lastOrdinal = archived.lastOrdinal();
@@ -149,6 +167,7 @@ public final class StripeMemory {
         return Position.max(watermark, before);
     }
 
+    /** Creates an empty acceptance window, whose arrivals will follow the entry id {@code lastEntry}. */
     private AcceptanceWindow window(Position lastEntry) {
         context.loop.memory.windowOpened(this);
         return new AcceptanceWindow(
@@ -156,8 +175,9 @@ public final class StripeMemory {
     }
 
     /**
-     * Applies a stream's new acceptance window. All existing events are final, and claimed times count for new ones.
-     * Events in flight have ids of their arrival, so nothing waits for them.
+     * Begins to sort events by their own times, after a user has set an acceptance window on an open stream. The
+     * existing events become final. Events in flight keep the ids of their arrival, which the window must not assign
+     * again.
      */
     void openWindow() {
         if (timeline != null && window == null && stream.settings().acceptanceWindowMs() > 0) {
@@ -238,7 +258,7 @@ public final class StripeMemory {
 
     // ---- acknowledged events ----
 
-    /** Takes acknowledged events, the newest of the stripe. Readers see them only after {@link #publish}. */
+    /** Adds events that Redis has just acknowledged. Readers see them only after {@link #publish}. */
     void store(List<Event> acknowledged) {
         acknowledged.forEach(this::store);
         releaseFolded(depth.events());
@@ -246,8 +266,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Takes the events of an append. Large packs, the compressed blocks that Redis got, are kept beside the events if
-     * the fold can write them unchanged.
+     * Adds the events of an append. Redis may have got them as packs, which are compressed blocks. Memory keeps a large
+     * pack beside its events, so that the fold needn't compress those events again.
      */
     void store(NewEntries acknowledged) {
         if (staysPacked(acknowledged)) {
@@ -259,8 +279,9 @@ public final class StripeMemory {
         for (Block pack : acknowledged.packs()) {
             // The fold can write a block unchanged only if no window and no other stripe reorders its events.
             if (window == null && stream.stripes() == 1 && pack.inflatedBytes() >= Block.KEPT_BYTES_MIN) {
-                // keep() attaches the block at the timeline's newest event. So first store the events up to and
-                // including the pack's first one. `second` is the index of the pack's second event.
+                // keep() notes that a block begins with the timeline's newest event. So first store the events up to
+                // and including the pack's first one. `at` is the index of the next event to store, and `second` that
+                // of the pack's second event.
                 int second = (int) (pack.firstOrdinal() - events.get(0).ordinal()) + 1;
                 events.subList(at, second).forEach(this::store);
                 at = second;
@@ -278,6 +299,7 @@ public final class StripeMemory {
                 && context.loop.memory.budget.isWorthPacking();
     }
 
+    /** Adds each pack to the timeline as one chunk that stays compressed. */
     private void storePacked(NewEntries acknowledged) {
         int at = 0;
         for (Block pack : acknowledged.packs()) {
@@ -293,7 +315,10 @@ public final class StripeMemory {
         store(List.of());
     }
 
-    /** Takes losses of an adopted stream. Readers pass their ends also if no event follows. */
+    /**
+     * Adds the losses of an adopted stream: entries that vanished before they were read. The frontier moves to the end
+     * of each loss, so that readers get the gap even if no event follows.
+     */
     void storeLosses(List<Loss> unread) {
         losses = losses.and(unread);
         for (Loss loss : unread) {
@@ -302,7 +327,10 @@ public final class StripeMemory {
         }
     }
 
-    /** Marks the loss that the stream's record has by now as recorded. */
+    /**
+     * Compares the losses with the stream's record. A loss that the record now contains changes from {@code FOUND},
+     * known only to this process, to {@code RECORDED}.
+     */
     void recorded() {
         StoredLoss stored = stream.record().loss(index);
         losses = losses.advanced(
@@ -347,10 +375,11 @@ public final class StripeMemory {
         }
         countMemory();
         ChunkLog chunks = timeline();
-        // Forget archived losses of an adopted stream that lie below memory. Readers get them from the archive.
+        // Forget those losses of an adopted stream that are archived and lie below the floor. Readers get them from the
+        // archive.
         losses = losses.keptAbove(chunks.floor());
-        // The snapshot's last ordinal includes the one that was skipped for a loss at the end. The `true` says that the
-        // stripe is open.
+        // After a loss at the stripe's end, the opening has skipped one ordinal, the free ordinal, to stand for the
+        // lost events. The snapshot's last ordinal includes it. The `true` says that the stripe is open.
         stream.publish(
                 index,
                 new StripeSnapshot(
@@ -367,12 +396,13 @@ public final class StripeMemory {
     }
 
     /**
-     * Moves the frontier, then moves the events that it has passed into the timeline. If too many bytes are provisional, the frontier goes
-     * further than usual.
+     * Moves the frontier, and then moves the events that have become final into the timeline. If the provisional events
+     * take too many bytes, the oldest of them become final before their window is over.
      */
     private void finalizePassed(ArrivalLog arrivals) {
         if (holdsTooMuch()) {
-            // All stripes must end their windows early too, or none of these events could be folded.
+            // excess() is the position up to which events must become final to fit the limit. Announce it to all
+            // stripes, because the fold only goes up to the lowest frontier of all stripes.
             stream.folding.finalEarly(arrivals.excess(provisionalBytesMax()));
         }
         advance();
@@ -406,7 +436,8 @@ public final class StripeMemory {
 
     /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
     void foldSoon() {
-        // Warn only once for each loss. redisLacksThrough() is still above the watermark if this one is known.
+        // Warn only once for each loss. If this loss was reported before, redisLacksThrough() is still above the
+        // watermark.
         if (lastEvent.isAfter(watermark) && !stream.redisLacksThrough().isAfter(watermark)) {
             LOG.warn("stripe {}: Redis lacks unfolded events; what memory holds of them is folded now", context.stripe);
         }
@@ -414,8 +445,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Lets the events in the acceptance window be folded now. Use it only for a certain loss, because it makes other
-     * events late.
+     * Makes all provisional events final now, so that they can be folded. Use this only if Redis has certainly lost
+     * events. The price is that new events can't be sorted before these any more, and count as late.
      */
     void endWindow() {
         if (window != null) {
@@ -432,7 +463,10 @@ public final class StripeMemory {
         }
     }
 
-    /** True if {@code chunk_duration} is over for the active chunk, by the stream clock or by monotonic time. */
+    /**
+     * True if the active chunk is older than the setting {@code chunk_duration}, by the stream clock or by monotonic
+     * time.
+     */
     private boolean activeIsDue() {
         Chunk active = timeline().view().active();
         long durationMs = stream.settings().chunkDurationMs();
@@ -440,12 +474,11 @@ public final class StripeMemory {
                 && (context.nowMs() - active.ms(0) >= durationMs || context.sinceMs(activeSinceNs) >= durationMs);
     }
 
-    /**
-     * Moves the frontier. True if it has passed an event that the published frontier hasn't, so that a new snapshot is
-     * needed.
-     */
+    /** Moves the frontier as time passes. Returns true if readers need a new snapshot because of that. */
     private boolean moveFrontier() {
         Position published = stream.snapshot(index).frontier();
+        // There is nothing to do if the published frontier already covers the stream's newest event. In a member of a
+        // spread stream, it must also cover stream.reached(), the position that the member was asked to reach.
         if (!movesWithTime() || !Position.max(stream.newest(), stream.reached()).isAfter(published)) {
             return false;
         }
@@ -457,7 +490,10 @@ public final class StripeMemory {
         return settles || (stream.isMerged() && now.isAfter(published));
     }
 
-    /** True if time alone can move the frontier past an event. */
+    /**
+     * True if the frontier may have to move although this stripe gets no append: for the events of other stripes, for
+     * those of other members, or because provisional events become final.
+     */
     private boolean movesWithTime() {
         return stream.stripes() > 1
                 || stream.reached().isAfter(frontier().position())
@@ -465,8 +501,9 @@ public final class StripeMemory {
     }
 
     /**
-     * Longest pause until the stripe's next tick. A chunk is sealed late by at most a tenth of {@code chunk_duration},
-     * or by one tick.
+     * The longest pause until the stripe's next tick. It is shortest while the frontier moves with time, and longest if
+     * no chunk is active. Otherwise it is a tenth of {@code chunk_duration}, kept between {@link Keeper#TICK_MS} and
+     * {@link Keeper#TICK_MS_SEALING}, so that the chunk isn't sealed much too late.
      */
     long tickMs() {
         if (timeline == null) {
@@ -480,8 +517,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Time until the active chunk is due, if the stripe has no other deadline; otherwise 0. At most a second, because
-     * settings may change.
+     * The time for which the stripe needs no tick, because it only waits to seal its active chunk; 0 if it needs its
+     * ticks. At most a second, because {@code chunk_duration} may change.
      */
     long sealsInMs() {
         long leftMs = stream.settings().chunkDurationMs() - context.sinceMs(activeSinceNs);
@@ -526,8 +563,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Records that archive files were lost, and that no event of {@code range} was found again. Memory's floor may then
-     * move down across the range, because memory lacks nothing that exists there.
+     * Records that archive files were lost, and that the fold has found none of the events in {@code range} again. If
+     * the floor lies in that range, it moves down to the range's start. Readers then don't search there.
      *
      * @param ordinal the stripe's highest ordinal in the archive
      */
@@ -542,8 +579,9 @@ public final class StripeMemory {
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
-        // The oldest chunk goes if it is folded, and the newer chunks have enough events. A tiny chunk of a stream that
-        // nobody reads goes even earlier, unless it is the last one.
+        // The rule is applied to the oldest chunk, again and again. That chunk is released if it is folded, and the
+        // newer chunks still have keepEvents events. mayRelease() makes an exception for tiny chunks of a stream that
+        // nobody reads: they go as soon as there is any newer event.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
             return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk)));
@@ -552,12 +590,13 @@ public final class StripeMemory {
     }
 
     /**
-     * Releases everything if the stripe hasn't been used for a while and all its events are folded. Tails come from the archive then.
+     * Releases everything if the stripe hasn't been used for a while and all its events are folded. Reads of the newest
+     * events then go to the archive.
      *
      * @param resting true if nothing is under way and there are no followers
      */
     void retireIfUnused(boolean resting) {
-        // Let the depths that earlier reads asked for expire.
+        // Forget old reads, so that memory no longer keeps events for them.
         depth.age();
         if (context.published.isUsed || !resting) {
             context.published.isUsed = false;
@@ -576,8 +615,8 @@ public final class StripeMemory {
     }
 
     /**
-     * Caches archived events that a read has fetched from below memory. Ignores them if they don't adjoin the events
-     * here, or if they are too large.
+     * Caches events that a read had to fetch from the archive, so that the next such read finds them in memory. Ignores
+     * them if they don't end directly before memory's oldest event, or if they are too large.
      */
     void cacheOlder(List<Slice> found) {
         ChunkLog chunks = timeline();
@@ -589,7 +628,7 @@ public final class StripeMemory {
         // If memory has fewer events than readers have asked for, take even a large read. Otherwise take only a small
         // one, and only if the stripe is fully folded.
         boolean isWanted = chunks.count() < depth.events()
-                ? bytes <= REMEMBERED_BYTES_MAX
+                ? bytes <= CACHED_BYTES_MAX
                 : !hasUnfolded() && Slice.jsonBytes(found) <= StripeOpening.NEWEST_BYTES;
         if (isWanted && context.loop.memory.budget.hasSpare(bytes)) {
             chunks.addOlder(older, stream.settings());
@@ -619,7 +658,10 @@ public final class StripeMemory {
         }
     }
 
-    /** Releases final events that are held twice, for followers; returns their bytes. */
+    /**
+     * Releases the final events among the window's arrivals, and returns their bytes. The timeline has these events
+     * too. The second copy only lets followers read in the order of arrival.
+     */
     @CanIgnoreReturnValue
     public long releaseArrivals() {
         long freed = window == null ? 0 : window.arrivals().releaseAll(stream.frontier());
@@ -632,6 +674,8 @@ public final class StripeMemory {
     /**
      * The end time of the chunk that would be released next under memory pressure; {@link Long#MAX_VALUE} if none can
      * be.
+     *
+     * @param unfoldedToo true if unfolded events may be released too; see {@link #mayLeaveThrough}
      */
     public long nextLeavesMs(boolean unfoldedToo) {
         Position end = timeline == null || timeline.sealed() == 0
@@ -641,10 +685,12 @@ public final class StripeMemory {
     }
 
     /**
-     * Releases the oldest sealed chunks, even if tails need them. Releases at least one if possible.
+     * Releases the oldest sealed chunks because memory is short, even if readers would like to have them. Releases at
+     * least one if possible.
      *
      * @param bytesWanted heap bytes after which enough is free
      * @param untilMs chunks that end later than this time stay, except for the first one
+     * @param unfoldedToo true if unfolded events may be released too; see {@link #mayLeaveThrough}
      * @return heap bytes that were released
      */
     public long releaseOldest(long bytesWanted, long untilMs, boolean unfoldedToo) {
@@ -660,9 +706,16 @@ public final class StripeMemory {
     }
 
     /**
-     * The position up to which chunks may leave memory. Folded events may always leave. Others may leave only if they
-     * are final, the live log is in id order, and Redis can be read. With an acceptance window it isn't in id order,
-     * and finding one id would mean reading a whole window. Adopted streams have no live log.
+     * The position up to which chunks may leave memory. Folded events may always leave. With {@code unfoldedToo}, final
+     * events that aren't folded may leave too, if readers and the fold can get them from Redis. That fails in three
+     * cases:
+     *
+     * <ul>
+     *   <li>Redis is unreachable.
+     *   <li>The stream is adopted, and so has no live log.
+     *   <li>The stripe has an acceptance window. Its live log is then in the order of arrival, and finding one id would
+     *       mean reading a whole window.
+     * </ul>
      */
     private Position mayLeaveThrough(boolean unfoldedToo) {
         boolean isLogged = window == null && !stream.id().generation().isAdopted();

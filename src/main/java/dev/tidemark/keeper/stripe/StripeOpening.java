@@ -37,40 +37,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a stripe at its first use after a start. Reads the archive's watermark, fences the stripe above every id that
- * the previous process may have assigned, and loads the newest entries into memory. Older unfolded entries stay in
- * Redis, where the fold reads them. It also gathers the {@link StripeEvidence}, from which {@link LossRules} decides.
- * The fields that aren't private hold the result. On the keeper's event loop.
+ * Opens a stripe at its first use after a start: finds out where the stripe ends, and which events are lost. One object
+ * serves one opening, and its non-private fields hold the result. On the keeper's event loop.
  *
- * <p>The <i>key</i> is the stripe's live log in Redis. The <i>stored acknowledgement</i> is the last acknowledged entry
- * as the data directory has it. The <i>free ordinal</i> is one that the stripe skips, to stand for an unknown number of
- * events that are lost at its end.
+ * <ol>
+ *   <li>Read the archive's end: the watermark and the last ordinal.
+ *   <li>Gather the {@link StripeEvidence} from the <i>key</i>, the stripe's live log in Redis, and from the data
+ *       directory.
+ *   <li>Fence the key above every id that the previous process may have assigned. From now on, no late append can
+ *       change the key.
+ *   <li>Load the key's newest entries. Older unfolded entries stay in Redis, where the fold reads them.
+ *   <li>Let {@link LossRules} decide what is lost, and determine where new ids and ordinals begin.
+ * </ol>
+ *
+ * <p>Usually nothing is lost, and that is all. The rest of the class deals with losses, in these terms:
+ *
+ * <ul>
+ *   <li>The <i>stored acknowledgement</i> is the stripe's last acknowledged entry, as noted in the data directory. If
+ *       neither Redis nor the archive has that entry, events are lost. The note is <i>uncertain</i> if later entries
+ *       may have been acknowledged too, as after a crash of the machine.
+ *   <li>A <i>loss at the end</i> lies after the newest event that is left, so the number of lost events is unknown. The
+ *       stripe skips one ordinal to stand for them, the <i>free ordinal</i>. If event 7 is the newest that is left, 8
+ *       stays free and the next event gets 9.
+ *   <li>The <i>recorded loss</i> is one that an earlier opening has written to the stream's record.
+ *   <li>A <i>returned entry</i> was lost, and is back because Redis was restored from a backup. If its ordinal belongs
+ *       to another event by now, the entry must be removed.
+ * </ul>
  */
 public final class StripeOpening {
     private static final Logger LOG = LoggerFactory.getLogger(StripeOpening.class);
     /**
-     * Maximum number of events that are loaded. If memory adapts to the readers ({@link TailDepth#followsReaders}),
-     * fewer folded ones are enough.
+     * The load stops at this number of events. If memory keeps only as many events as readers ask for
+     * ({@link TailDepth#followsReaders}), the load may stop earlier.
      */
     private static final int NEWEST_EVENTS = 1_000;
 
+    /** The load also stops at this number of bytes. */
     static final long NEWEST_BYTES = 1 << 20;
 
+    /** The state of an empty archive. */
     private static final ArchivedState.Archived NOTHING =
             new ArchivedState.Archived(Position.ZERO, 0, 0, List.of(), Position.ZERO, null, Position.ZERO);
 
     private final StripeContext context;
+    /** Knows how the previous process ended, and how high its ids may have been. */
     private final IdReservation reservation;
+
     private final StripeAppender appender;
+    /** Tracks the highest id that may be in use, and makes the fence. This isn't the mint that numbers new events. */
     private final Mint mint;
     /** The failure of the stripe's last keeper in this process. */
     private final KeeperFailure lastFailure;
 
+    /** The stored acknowledgement. */
     private final LastAcknowledged.Stripe acknowledged;
     /** Null for a stream that was just created, which is opened without any request. */
     private @Nullable StripeEvidence evidence;
 
-    /** The entries next to the end of the loss in the stream's record, at most one on each side. */
+    /**
+     * The last entry up to the end of the recorded loss, and the first one after it, as far as they exist. They show
+     * whether events were appended after that loss.
+     */
     private final List<Event> aroundRecorded = new ArrayList<>(0);
 
     private long newestBytes;
@@ -80,13 +107,20 @@ public final class StripeOpening {
     /** True if events may be lost after the newest one that was found. */
     private boolean lacksEnd;
 
-    /** True if Redis has gone back to a state from before the start, while the last acknowledged entry is uncertain. */
+    /**
+     * True if Redis as a whole has gone back to an older state. Only determined if the stored acknowledgement is
+     * uncertain.
+     */
     private boolean isRedisOlder;
 
+    // The result.
     public final ArchivedState.Archived archived;
     /** The newest entries, oldest first, without a hole; all unfolded ones if {@link #windowed}. */
     final Deque<Event> newest = new ArrayDeque<>();
-    /** True if a new event may come below existing ones. */
+    /**
+     * True if the stripe needs an acceptance window in memory: the stream has one, or the loaded entries were sorted by
+     * one that was removed since.
+     */
     boolean windowed;
     /** Position above which memory is complete. */
     Position floor;
@@ -99,23 +133,29 @@ public final class StripeOpening {
     /** Position above which new ids begin. */
     public Position lastPossible = Position.ZERO;
     /**
-     * The number of the key's events that share a Redis entry with a later event, because they lie in a pack. The next
-     * append continues this count.
+     * The number of the key's events that have no Redis entry of their own: a pack of 100 events is one entry, and
+     * counts as 99. The next append continues this count.
      */
     public long packed;
-    /** Position of the key before the opening. */
+    /** The key's last id before this opening's fence. */
     Position keyPosition = Position.ZERO;
 
     public Losses losses = Losses.NONE;
 
-    /** True if the data directory shows a loss at the end even without the stream's record. */
+    /**
+     * True if the data directory shows the loss at the end, even without Redis and without the stream's record. That
+     * matters for a downgrade, because older versions don't read losses from the record.
+     */
     boolean isLossVisibleWithoutRecord;
 
     /** The stream's finish; null if it has none. Nothing can be lost after that. */
     @Nullable
     Finish finish;
 
-    /** The highest writer's sequence that the newest events carry; null if they have none. */
+    /**
+     * The highest sequence of the newest events; null if they have none. This is a text that a client may attach to its
+     * appends, and that must rise. It is unrelated to the sequence in an id.
+     */
     public @Nullable String sequence;
 
     private StripeOpening(
@@ -143,6 +183,11 @@ public final class StripeOpening {
         return !appender.equals(context.loop.appender());
     }
 
+    /**
+     * Runs the steps of the class comment.
+     *
+     * @param before the failure of the stripe's last keeper in this process; {@link KeeperFailure#NONE} usually
+     */
     static Future<StripeOpening> open(StripeContext context, KeeperFailure before) {
         StripeAppender appender = context.loop.appender();
         if (appender == null) {
@@ -162,8 +207,8 @@ public final class StripeOpening {
                 .recover(context.stream, context.stripe.index())
                 .compose(archived -> {
                     StripeOpening opening = new StripeOpening(context, appender, archived, before);
-                    // A stream that was idle has no keys in Redis. They are restored first, or the fence would take
-                    // their absence for a loss.
+                    // The keys of an idle stream may have been removed from Redis. They are restored first, or their
+                    // absence would count as a loss.
                     return opening.findArchivedFinish()
                             .compose(checked ->
                                     context.stream.idleState().restoreKeys(context.stream, archived.watermark()))
@@ -176,7 +221,7 @@ public final class StripeOpening {
 
     /**
      * Reads the finish and the sequence from the archive's newest event, because Redis may have lost or trimmed that
-     * event.
+     * event. The read is skipped if the stream's record shows that the stream can't have a finish.
      */
     private Future<Void> findArchivedFinish() {
         return !context.stream.life.mayEnd() || archived.watermark().equals(Position.ZERO)
@@ -188,7 +233,7 @@ public final class StripeOpening {
                 });
     }
 
-    /** Stores the newest entry that was found as the last acknowledged one. */
+    /** Updates the stored acknowledgement to the newest entry that was found. */
     void noteNewest() {
         Position entry = last == null ? Position.ZERO : last.entry();
         // A crash of the machine may have lost the stored acknowledgement entirely. Its ordinal is negative then.
@@ -222,13 +267,13 @@ public final class StripeOpening {
     // ---- fence ----
 
     /**
-     * Fences the stripe. That isn't needed after a clean stop, or in a stream created since the start, because no write
-     * of a previous process can still arrive. After a loss the fence is an ordinary id, which keeps the evidence of the
-     * loss until an event follows.
+     * Steps 2 and 3: gathers the evidence, removes returned entries, and fences the stripe. The evidence comes first,
+     * because the fence overwrites the key's last id.
      */
     private Future<StripeEvidence> fence() {
-        // Choose the entry by which the key is recognized as this stripe's. The stored acknowledgement serves if it is
-        // the stripe's last one, or isn't folded. Otherwise it may be trimmed by now, and proves nothing.
+        // Another program may have put its own key under this name. The stripe's own key is recognized by the stored
+        // acknowledgement, if that entry is the stripe's last one or isn't folded. Otherwise the entry may be trimmed
+        // by now, and proves nothing.
         boolean mustBeThere = isLastKnown() || acknowledged.ordinal() > archived.lastOrdinal();
         ExpectedEntry expected = mustBeThere ? acknowledged.expected() : ExpectedEntry.NONE;
         // An uncertain acknowledgement can't show that Redis has lost the newest entries. Then ask whether Redis as a
@@ -250,6 +295,10 @@ public final class StripeOpening {
                 });
     }
 
+    /**
+     * Sets the fence that the evidence calls for. Usually none is needed after a clean stop, or in a stream that was
+     * created since the start, because no append of a previous process can still arrive.
+     */
     private Future<Void> fence(StripeEvidence found) {
         Position lost = LossRules.lostAtEnd(found);
         lacksEnd = !lost.equals(Position.ZERO);
@@ -269,30 +318,40 @@ public final class StripeOpening {
     }
 
     /**
-     * Fences a stripe that ends with a loss. This fence must not look like an ordinary one, so that Redis keeps
-     * evidence of the loss. An opening that doesn't find the loss in the stream's record takes the key's last id as the
-     * loss's end. So the fence is that very end if possible, and otherwise a higher id.
+     * Fences a stripe that has a loss at its end. An ordinary fence would show the next opening that nothing is
+     * missing. So this fence looks like the id of an entry that is gone. If the loss never reaches the stream's record,
+     * the next opening still reports a loss up to that id.
+     *
+     * <p>The best fence is therefore the loss's end itself, because the gap then stays the same. If that is too low to
+     * refuse all late appends, the fence is a higher id with the loss's fingerprint.
+     *
+     * @param there the key's state
+     * @param lost the end of the loss
      */
     private Future<Void> fenceAtLoss(LiveLogState there, Position lost) {
         mint.startAfter(lost);
         // Avoid the sequence that is reserved for ordinary fences.
         Position end = Mint.isFence(lost) ? lost.previous() : lost;
-        // The loss's end will do as the fence if it lies above all ids that may still arrive, from a failed keeper or
-        // from the previous process. It must also lie above everything that Redis and the archive have.
+        // The loss's end is high enough as the fence if, line by line: no failed keeper has appends under way; the
+        // previous process has assigned no id above it; the key's last id isn't above it; and no existing event is at
+        // or above it.
         boolean isEnough = !lastFailure.happened()
                 && !lost.isBefore(EventId.lastBefore(reservation.mintFromMs()))
                 && !end.isBefore(there.lastGenerated())
                 && end.isAfter(Position.max(archived.watermark(), there.last()));
-        // The other fence carries a fingerprint of the loss's end. So compute that end as LossRules will: a loss at the
-        // archive's end may widen it.
-        Gap untold = archived.lossAtEnd();
-        Position through = untold == null ? lost : Position.max(lost, untold.to());
+        // The higher fence carries a hash of the loss's end, which must match the end that LossRules will report. If
+        // the archive ends with the record of an earlier loss, LossRules joins both losses. So do the same here.
+        Gap archivedLoss = archived.lossAtEnd();
+        Position through = archivedLoss == null ? lost : Position.max(lost, archivedLoss.to());
         return appender.fence(context.stripe, isEnough ? end : mint.fenceAfterLoss(reservation.mintFromMs(), through));
     }
 
     // ---- evidence ----
 
-    /** Asks Redis only for those facts that a rule needs, because most openings find nothing lost. */
+    /**
+     * Builds the evidence from the key's state. Two further facts cost a request each: Redis's copy of the watermark,
+     * and the ordinal of the key's newest entry. They are fetched only if a rule needs them.
+     */
     private Future<StripeEvidence> gather(LiveLogState there) {
         StripeEvidence first = evidence(new StripeEvidence.Key(there, 0, Position.ZERO));
         Future<Position> watermark = LossRules.needsCopiedWatermark(first)
@@ -303,7 +362,7 @@ public final class StripeOpening {
                         .map(ordinal -> evidence(new StripeEvidence.Key(there, ordinal, copied))));
     }
 
-    /** Moves lost entries that a restored Redis has brought back to quarantine, and then gathers the evidence again. */
+    /** If the key ends with returned entries, moves them to quarantine, and gathers the evidence again. */
     private Future<StripeEvidence> withoutReturned(StripeEvidence found) {
         LiveLogState key = found.key().state();
         return withRepeats(ReturnedEntryRules.of(archived, context.stream.stripes()), found)
@@ -313,8 +372,9 @@ public final class StripeOpening {
     }
 
     /**
-     * Applies {@link ReturnedEntryRules#andRepeats}. The entries above the watermark are read only if the key ends inside
-     * the recorded loss.
+     * Extends the rules for returned entries by a rare case: entries above the watermark that repeat archived ordinals
+     * ({@link ReturnedEntryRules#andRepeats}). That costs a read, so it is done only if the key's newest entry lies
+     * inside the recorded loss.
      */
     private Future<ReturnedEntryRules> withRepeats(ReturnedEntryRules given, StripeEvidence found) {
         StoredLoss loss = found.recorded();
@@ -324,10 +384,10 @@ public final class StripeOpening {
                 || end.isAfter(loss.through())) {
             return Future.succeededFuture(given);
         }
-        // With a window, it is normal that an unfolded event has a lower ordinal than archived ones. The archive then
-        // reports which lower ordinals it lacks, so repeats can be recognized. Once the window is removed, the archive
-        // doesn't report that any more. So skip the rule if the entries are still sorted by a former window: it could
-        // take them for repeats.
+        // A window lets event 8 be archived before event 7, so a low ordinal alone is no repeat. While the stream has a
+        // window, `archived` lists such missing ordinals, and 7 is recognized as new. After the window was removed,
+        // that list may be empty, and 7 would be taken for a repeat. So skip the rule if the stream has no window, but
+        // its entries were sorted by one.
         boolean hasWindow = context.stream.settings().acceptanceWindowMs() > 0;
         return appender.range(context.stripe, archived.watermark(), Position.MAX, StripeContext.PAGE)
                 .map(page -> hasWindow || areInOrder(page.events())
@@ -335,25 +395,26 @@ public final class StripeOpening {
                         : given);
     }
 
+    /** True if no acceptance window has moved any of these events: each id equals its entry id. */
     private static boolean areInOrder(Collection<Event> events) {
         return events.stream().allMatch(event -> event.id().equals(event.entry()));
     }
 
     /**
-     * The rules that recognise a lost entry if it comes back, from the ordinals that the archive and this opening have
-     * assigned.
+     * The rules by which the keeper recognizes returned entries later, if Redis is restored while the stripe is open.
      */
     ReturnedEntryRules returnedRules() {
         // `found` is the newest entry that exists. The loaded one may be newer than the evidence, because an append of
         // the previous process may have arrived just before the fence.
         Position found = Position.max(
                 evidence == null ? Position.ZERO : evidence.newest(), last == null ? Position.ZERO : last.entry());
-        // New ordinals belong to entries above lastPossible, and no entry lies between `found` and that position.
+        // Add two rules. All ordinals after lastOrdinal will be assigned to entries above lastPossible. And the stripe
+        // has no entry at all between `found` and lastPossible.
         ReturnedEntryRules given = ReturnedEntryRules.of(archived, context.stream.stripes())
                 .and(lastOrdinal + 1, lastPossible)
                 .andNoneBetween(found, lastPossible);
-        // If events already follow an older loss, its free ordinal and all higher ones belong to these events. An entry
-        // with such an ordinal before the first of them has returned from that loss.
+        // A third rule applies if events already follow the recorded loss. Example: 8 is the free ordinal, and the
+        // first event after the loss has 9. An entry before that event with ordinal 8 or higher is then a returned one.
         long free = losses.freeOrdinal();
         return free > 0 && free < lastOrdinal && !aroundRecorded.isEmpty()
                 ? given.and(
@@ -371,8 +432,9 @@ public final class StripeOpening {
         KeeperStream stream = context.stream;
         int index = context.stripe.index();
         Membership member = stream.membership();
-        // The start may suspect that all streams of the shard, or this member, have lost events before some time. If
-        // Redis has gone back, that applies to everything before this start.
+        // Some losses aren't found for one stripe, but for the whole shard or member, for example because the data
+        // directory is an older copy. Any event before suspectedMs may be lost then. If Redis has gone back to an older
+        // state, that holds for any event before this start.
         long suspectedMs =
                 Math.max(reservation.lostBelowMs(stream.record()), member == null ? 0 : member.lostBelowMs());
         return new StripeEvidence(
@@ -387,7 +449,10 @@ public final class StripeOpening {
                 key);
     }
 
-    /** Reads the entries around the end of the recorded loss, which may be older than those that are loaded. */
+    /**
+     * Fills {@link #aroundRecorded}. That takes separate reads, because these entries may be older than the loaded
+     * ones.
+     */
     private Future<?> findEventsAroundRecorded(StripeEvidence found) {
         StoredLoss gap = LossRules.mayBeFollowed(found);
         if (gap == null) {
@@ -404,6 +469,10 @@ public final class StripeOpening {
 
     // ---- load ----
 
+    /**
+     * Steps 4 and 5: loads the newest entries, or all unfolded ones if a window has sorted them, and derives the
+     * result.
+     */
     private Future<Void> load() {
         if (context.stream.settings().acceptanceWindowMs() > 0) {
             return loadUnfolded();
@@ -430,8 +499,8 @@ public final class StripeOpening {
                         byte[] payload = event.payload();
                         newestBytes += ChunkBuilder.slabBytesMax(event.type(), payload, 0, payload.length);
                     }
-                    // Stop at a limit. If memory adapts to the readers, also stop once the load has reached folded
-                    // events.
+                    // Stop at a limit. If memory keeps only as many events as readers ask for, also stop once the load
+                    // has reached folded events.
                     boolean enough = newest.size() >= NEWEST_EVENTS
                             || newestBytes >= NEWEST_BYTES
                             || (TailDepth.followsReaders(context)
@@ -463,9 +532,14 @@ public final class StripeOpening {
     }
 
     /**
-     * Drops loaded events that don't adjoin the later ones; true if there were any. There are two causes. If Redis came
-     * back with less than was folded, its archived entries end before the watermark. And entries from before a loss may
-     * have returned, with ordinals that the archive has for other events.
+     * Drops the oldest loaded events if they would put a hole or a wrong event into memory. Returns true if any were
+     * dropped. Only folded events are concerned, and there are two causes:
+     *
+     * <ul>
+     *   <li>Redis went back to an older state. Say that the archive ends with ordinal 50, and the key has 39, 40 and
+     *       then 51. Memory must not have 39 and 40 without 41 to 50.
+     *   <li>Returned entries have ordinals that the archive has for other events.
+     * </ul>
      */
     private boolean dropNonAdjoining() {
         long next = archived.lastOrdinal();
@@ -504,13 +578,15 @@ public final class StripeOpening {
                 });
     }
 
+    /** Derives the result from the loaded entries of a stripe with a window. */
     private void takeUnfolded() {
         windowed = true;
         last = newest.peekLast();
         newest.forEach(event -> lastOrdinal = Math.max(lastOrdinal, event.ordinal()));
-        // A lost event that has returned at or below the watermark can't be archived, so it still counts as missing.
+        // A returned entry may have an id at or below the watermark although it was never archived. The fold can't
+        // archive it any more. Drop it, so that its ordinal counts as missing.
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()) && !archived.accountsFor(event.ordinal()));
-        // The rules need the ordinals of the folded events that were loaded. Memory doesn't, so they go afterwards.
+        // LossRules needs the ordinals of all loaded events, also of folded ones. Memory takes only the unfolded ones.
         decide(archived.unarchivedAfter());
         newest.removeIf(event -> !event.id().isAfter(archived.watermark()));
     }
@@ -518,7 +594,8 @@ public final class StripeOpening {
     /**
      * Determines the finish, the losses, and where new ids begin.
      *
-     * @param after position below the events that follow {@link #floorOrdinal}
+     * @param after a position below all events with an ordinal above {@link #floorOrdinal}. If the first of these
+     *     events is lost, the gap begins there
      */
     private void decide(Position after) {
         finish = finish == null ? Finish.of(last) : finish;

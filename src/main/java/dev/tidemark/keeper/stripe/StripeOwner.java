@@ -64,7 +64,10 @@ public abstract class StripeOwner {
     /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if the stripe has no deadline. */
     public abstract long tickMs();
 
-    /** Time from now in which no tick is needed, unless the stripe then asks for ticks at a shorter pause. */
+    /**
+     * Time from now in which the stripe needs no tick at all; 0 if it needs each one. The stripe can end that time
+     * early, through {@link Keeper#watch}.
+     */
     public long sleepMs() {
         return 0;
     }

@@ -5,7 +5,13 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.PageCollector;
 
-/** Decides how many of a stripe's newest events stay in memory once they are folded. On the keeper's event loop. */
+/**
+ * Decides how many of a stripe's newest events stay in memory once they are folded. On the keeper's event loop.
+ *
+ * <p>The upper limit is the setting {@code tail_capacity}. Usually fewer stay: as many as the largest recent read has
+ * asked for. After a read of the newest 500 events, for example, 500 stay. Reads are counted in <i>periods</i> of
+ * {@code memory.idle_after}, and a read is recent during its own period and the next one.
+ */
 final class TailDepth {
     /** Events that stay without any reader. */
     static final int SHORT = PageCollector.SHORT;
@@ -21,6 +27,7 @@ final class TailDepth {
     /** The largest number of events that a read asked for in the previous period. */
     private int earlier;
 
+    /** Monotonic time at which the present period began. */
     private long sinceNs;
 
     TailDepth(StripeContext context) {
@@ -29,8 +36,9 @@ final class TailDepth {
     }
 
     /**
-     * True if the number of kept events adapts to the reads. False if the user has set a {@code tail_capacity}, or if a
-     * read couldn't bring events back to memory.
+     * True if the number of kept events adapts to the reads. False if the user has set a {@code tail_capacity}. Also
+     * false if a read couldn't cache older events in memory again: with several stripes or members, with an acceptance
+     * window, or under an interim owner, which has no archive.
      */
     static boolean followsReaders(StripeContext context) {
         KeeperStream stream = context.stream;
@@ -57,8 +65,9 @@ final class TailDepth {
     }
 
     /**
-     * The events to keep for trims. A short live log is trimmed to an exact count, and having its ids in memory saves
-     * each trim a read.
+     * The number of events to keep for the sake of trims. If the live log may have at most 100 events, a trim needs the
+     * id of the 100th newest one. Having that event in memory saves each trim a read from Redis. 0 if the live log's
+     * limit is above {@code tail_capacity}.
      */
     private int forTrims() {
         long kept = context.stream.settings().liveMaxEvents();
@@ -70,16 +79,19 @@ final class TailDepth {
         return Math.max(earlier, context.published.readDepth);
     }
 
+    /**
+     * True if the number of kept events adapts to the reads, and the stream has neither a recent read nor a follower.
+     */
     boolean isUnread() {
         return read() == 0 && !context.stream.hasFollowers() && followsReaders(context);
     }
 
-    /** Forgets a read after one to two times {@code memory.idle_after}. */
+    /** Begins the next period, if the present one is over. */
     void age() {
         if (context.sinceMs(sinceNs) >= context.loop.limits.idleMs()) {
             sinceNs = context.clock.monotonicNs();
-            // MAX_VALUE is a request to keep all that tail_capacity allows. It doesn't expire while there are
-            // followers.
+            // A subscriber that doesn't fall back to the archive asks for MAX_VALUE events, which means all that
+            // tail_capacity allows. That request doesn't expire while the stream has followers.
             boolean isPinned = earlier == Integer.MAX_VALUE && context.stream.hasFollowers();
             int newest = context.published.takeReadDepth();
             earlier = isPinned ? earlier : newest;
