@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param pendingMax no new events are delivered while this many are pending
  * @param ordered true if only one consumer at a time may hold events
  * @param filter null for all events; fixed at creation
+ * @param stopsAtGap true for {@code on_gap: stop}: takes fail at a gap, instead of reporting it and going on
  * @param orderKey the path of a key; events with the same key are delivered one after the other. Null for none; fixed
  *     at creation
  * @param waitingMax this many events may wait for their key without counting for {@code pendingMax}; 0 if it isn't set
@@ -160,6 +161,7 @@ public record GroupSettings(
         return written;
     }
 
+    /** Parses a duration. {@code besides} names the other allowed values, for the end of an error message. */
     private static long durationMs(Map<String, @Nullable Object> all, String key, long max, String besides) {
         String text = String.valueOf(all.get(key));
         long ms;

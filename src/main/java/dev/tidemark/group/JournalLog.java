@@ -32,8 +32,8 @@ public interface JournalLog {
     Position durableThrough();
 
     /**
-     * Declares that the newest snapshot begins at {@code first}, and so must stay readable. Returns false if the next
-     * owner may be unable to read it; the caller then writes a new snapshot.
+     * Keeps the records from {@code first} on in Redis, where the newest snapshot begins. An interim owner can then
+     * load the groups. Returns false if Redis lacks that record already; the caller then writes a new snapshot.
      */
     default Future<Boolean> pinSnapshot(Position first) {
         return Future.succeededFuture(true);

@@ -32,7 +32,10 @@ public final class LocalGroupStream implements GroupStream {
     private final Reads reads;
     private final EventLoop.Current loops;
 
-    /** True once {@link #readWithoutWaking} has opened the stream. If the stream is closed later, all its events are archived. */
+    /**
+     * True once {@link #readWithoutWaking} has seen the stream open. If the stream is closed later, it is idle, and a
+     * read needs only its archive.
+     */
     private boolean wasOpen;
 
     /** @param reads for a spread stream, the reads that merge its members */
@@ -72,17 +75,22 @@ public final class LocalGroupStream implements GroupStream {
         return stream.erasures() + (hadNone ? 0 : 1);
     }
 
+    /** Builds the request for all final events after a cursor or an id. */
     private static ReadRequest after(String after) {
         return new ReadRequest(after, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
     }
 
     @Override
     public Future<Position> resolve(String after) {
+        // The scan is started only so that it validates the text. No page is read.
         return reads.scan(stream.name(), after(after))
                 .map(valid -> after(after).bounds(id().generation()).after().position());
     }
 
-    /** Starts at zero with a cursor, because a range of positions would skip expired events without a gap. */
+    /**
+     * A read from the very beginning uses a cursor instead of a range of positions. Only then are expired events
+     * reported as a gap.
+     */
     @Override
     public Future<Reads.Scan> above(Position after) {
         return after.equals(Position.ZERO)

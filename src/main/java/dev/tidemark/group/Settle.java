@@ -27,6 +27,7 @@ public record Settle(
 
     /** Says what a release does with the other events that the consumer holds. */
     public enum Rest {
+        /** The consumer keeps them. */
         STAYS,
         /** They are due at once, and their delivery doesn't count. */
         UNTRIED,

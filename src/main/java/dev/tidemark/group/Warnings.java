@@ -21,7 +21,8 @@ public final class Warnings {
     public static final long LOSS_MS = 3_600_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Warnings.class);
-    private static final int NOTICES_MAX = 20;
+    /** Maximum number of warnings at a time. Warnings about further subjects are dropped. */
+    private static final int WARNINGS_MAX = 20;
 
     private final Clock clock;
     private final Map<String, Warning> warnings = new ConcurrentSkipListMap<>();
@@ -52,7 +53,7 @@ public final class Warnings {
 
     private void put(Object subject, String text, long lifetimeMs, Predicate<String> isSame) {
         String key = subject.toString();
-        if (warnings.containsKey(key) || current().size() < NOTICES_MAX) {
+        if (warnings.containsKey(key) || current().size() < WARNINGS_MAX) {
             Warning before = warnings.put(key, new Warning(text, clock.monotonicNs() + lifetimeMs * 1_000_000));
             if (before == null || !isSame.test(before.text)) {
                 LOG.warn("{}: {}", key, text);
@@ -68,9 +69,9 @@ public final class Warnings {
 
     public List<String> current() {
         long nowNs = clock.monotonicNs();
-        warnings.values().removeIf(notice -> notice.untilNs - nowNs < 0);
+        warnings.values().removeIf(warning -> warning.untilNs - nowNs < 0);
         return warnings.entrySet().stream()
-                .map(notice -> notice.getKey() + ": " + notice.getValue().text)
+                .map(warning -> warning.getKey() + ": " + warning.getValue().text)
                 .toList();
     }
 }

@@ -19,8 +19,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes how long a group's events have been due, for its status and metrics. Time that an event waits on purpose
  * doesn't count. One event loop.
+ *
+ * <p>An event's <i>own time</i> is the time in its id. An event is due from its own time on, unless the group's
+ * {@code delay}, a value at {@code due_at} or a postponement sets a later time. So in this class, an event stays
+ * <i>due</i> while a consumer holds it. The ids of an adopted stream may hold no time.
  */
 record Ages(JournaledGroups journaled, Group group) {
+    /** Maximum number of events that {@link DueTimeScan} reads. */
     private static final int SCAN_EVENTS = 2_000;
 
     private long wallMs() {
@@ -60,7 +65,8 @@ record Ages(JournaledGroups journaled, Group group) {
             return tracked.dueMs;
         }
         // An event is due at its own time plus the group's delay. But the delay may have been raised since the event
-        // was delivered, and a delivered event was due by then at the latest.
+        // was delivered (givenMs; 0 if it never was). For example, an event of 10:00 was delivered at 10:01, and the
+        // delay is now an hour. The event has been due since 10:01 at the latest, and not from 11:00 on.
         long latestMs =
                 tracked.state.givenMs() == 0 ? Long.MAX_VALUE : Math.max(tracked.id.ms(), tracked.state.givenMs());
         return tracked.id.hasTime()
@@ -69,12 +75,14 @@ record Ages(JournaledGroups journaled, Group group) {
     }
 
     /**
-     * Returns how long the next event has been due. An event that isn't due yet counts as 1 ms, because clients read 0
-     * as "nothing is left".
+     * Returns how long the group's next event has been due. An event that waits on purpose counts as 1 ms, because
+     * clients read 0 as "nothing is left".
+     *
+     * @param dueMs the result of {@link #firstDueMs} for that event
      */
     long behindMs(Position next, long dueMs) {
-        // An ordered group that waits for a postponed event waits on purpose too. Otherwise the lower limit is 1 for an
-        // event that has a later due time or a delay, and 0 for an ordinary one.
+        // An event waits on purpose if its ordered group waits for a postponed event. It may also do so if it has a
+        // later due time, or if the group has a delay. The result is then at least 1.
         return group.awaited() != null
                 ? 1
                 : Math.max(dueMs > next.ms() || group.settings.delayMs() > 0 ? 1 : 0, wallMs() - dueMs);

@@ -26,6 +26,10 @@ import java.util.stream.Stream;
  * <p>A <i>blank</i> is an erased event. With {@link Claim#dropsBlanks}, a claim reports blanks as gone, even those that
  * were delivered too recently to be claimed. Such recently delivered events are called <i>fresh</i> here. Only a read
  * shows that an event is a blank, so the fresh events are read in an extra step before the others.
+ *
+ * <p>The kinds of claim follow Redis commands. {@code LISTED} and {@code FORCED} name their ids, as {@code XCLAIM}
+ * does. {@code ANY} searches the pending events, as {@code XAUTOCLAIM} does. With {@code OWN}, a consumer reads its own
+ * pending events again.
  */
 final class Claims {
 
@@ -101,7 +105,10 @@ final class Claims {
         return ids.filter(id -> mayDrop(id) && !qualifies(id)).toList();
     }
 
-    /** True if an erased event is pending, and within this claim's reach. */
+    /**
+     * True if this claim may report an erased event as gone. The event must be pending and deliverable, but needn't be
+     * idle. With {@code OWN}, it must also belong to the claim's consumer.
+     */
     private boolean mayDrop(Position blank) {
         TrackedEvent tracked = group.pending.get(blank);
         return tracked != null && (claim.kind() == Claim.Kind.OWN ? qualifies(tracked) : group.mayDeliver(tracked));
@@ -234,6 +241,7 @@ final class Claims {
         return ids;
     }
 
+    /** Makes the claim's consumer the holder of an event, with {@code givenMs} as the time of the delivery. */
     private void assign(Position id, long givenMs) {
         var unused = actions.touchConsumer(claim.consumer());
         TrackedEvent tracked = group.pending.get(id);

@@ -6,10 +6,10 @@ final class ConsumerState {
     /** Number of recent takes whose tickets are remembered, to recognise a repeated take. */
     private static final int TICKETS = 8;
 
-    /** Number of pending events that this consumer received last, whether it still holds them or not. */
+    /** Number of pending events whose last delivery went to this consumer, whether it still holds them or not. */
     int pending;
 
-    /** Number of events that this consumer is working on: delivered, and neither settled nor timed out. */
+    /** Number of events that this consumer holds, which means that it works on them. */
     int held;
 
     /** Time of the consumer's last call, monotonic milliseconds. */

@@ -10,14 +10,17 @@ import java.util.Map;
  * seen its gaps, so they are reported again. One event loop.
  */
 final class DeliveredGaps {
+    /** Number of takes that are remembered. The oldest is forgotten first. */
     private static final int TAKES_MAX = 8;
 
     /**
-     * Maximum number of reports for one ticket. The Redis port skips gaps and takes again with the same ticket, which
-     * would otherwise never end.
+     * Maximum number of responses with gaps for one ticket, after which a withdrawal brings no gaps back. The Redis
+     * port skips gaps, and then takes again with the same ticket. That looks like a repeated take, so without this
+     * limit the port would get the same gap for ever.
      */
     private static final int TIMES_MAX = 3;
 
+    /** The gaps in the last response for a ticket, and the number of responses with gaps that the ticket has had. */
     private record Reported(List<Gap> gaps, int times) {}
 
     private final Map<Long, Reported> byTicket = new LinkedHashMap<>();
@@ -41,6 +44,7 @@ final class DeliveredGaps {
         if (reported == null || reported.times >= TIMES_MAX) {
             return List.of();
         }
+        // Keep the entry without its gaps, so that the count of responses goes on.
         byTicket.put(ticket, new Reported(List.of(), reported.times));
         return reported.gaps;
     }

@@ -7,9 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds erased events among the scheduled ones, after an erasure. This matters if other events wait for them: in the
- * order of a key or group, or for room in a full group. Erased events become due at once, so that a take drops them.
- * One event loop.
+ * Finds erased events among a group's scheduled events, the <i>jobs</i>. One event loop.
+ *
+ * <p>A group notices that an event is erased only when it reads the payload for a delivery. For a job, that may be
+ * months away. Until then, the job may hold up other events: the later ones of its order key or of its ordered group,
+ * or all new ones if the group is full. So after each erasure in the stream, a <i>round</i> reads all scheduled events,
+ * batch by batch. An erased one becomes due at once. The next take then finds the blank, and acknowledges it.
  */
 final class ErasedJobs {
     private static final int IDS_AT_ONCE = 100;
@@ -18,13 +21,11 @@ final class ErasedJobs {
     private final Group group;
     private final PendingActions actions;
 
-    /**
-     * The stream's count of erasures when the last round began. A round checks all scheduled events, batch by batch.
-     */
+    /** The stream's count of erasures when the last round began. */
     private long erasures;
 
     /** The last id that the current round has read; null between rounds. */
-    private @Nullable Position reached;
+    private @Nullable Position roundPosition;
 
     ErasedJobs(JournaledGroups journaled, Group group, PendingActions actions) {
         this.journaled = journaled;
@@ -34,11 +35,12 @@ final class ErasedJobs {
 
     /** True if scheduled events may hold up others, and some of them weren't checked since the last erasure. */
     boolean hasWork() {
-        // The second line asks if scheduled events hold up others, or a round is running anyway. The third asks if
-        // there is something to check: the rest of a round, a new erasure, or events that the last round has missed.
+        // Scheduled events can hold up others with order_key, in an ordered group, or in a full group. A round that has
+        // begun is finished in any case. There is something to check if a round is running, if there was a new erasure,
+        // or if the last round has missed events.
         return !group.scheduled.isEmpty()
-                && (group.keys != null || group.settings.ordered() || reached != null || isFull())
-                && (reached != null || erasures != journaled.source.erasures() || !group.mayBeErased.isEmpty());
+                && (group.keys != null || group.settings.ordered() || roundPosition != null || isFull())
+                && (roundPosition != null || erasures != journaled.source.erasures() || !group.mayBeErased.isEmpty());
     }
 
     /** True if no later job can be delivered until a scheduled one leaves. */
@@ -46,37 +48,44 @@ final class ErasedJobs {
         return group.roomToSchedule() == 0;
     }
 
-    /** Checks the next batch of events. Never fails: events that can't be read keep their due time. */
+    /**
+     * Checks the next batch of events. Never fails: events that can't be read keep their due time.
+     *
+     * @param room the memory lease for the read
+     */
     Future<Void> step(Lease room) {
         // No round is running or needed. Check only the events that were postponed after the last round began.
-        if (reached == null && erasures == journaled.source.erasures()) {
+        if (roundPosition == null && erasures == journaled.source.erasures()) {
             List<Position> late = group.mayBeErased.stream().limit(IDS_AT_ONCE).toList();
             return check(late, room)
                     .andThen(read -> late.subList(0, read.result()).forEach(group.mayBeErased::remove))
                     .mapEmpty();
         }
         // Begin a round.
-        if (reached == null) {
+        if (roundPosition == null) {
             // The round checks only events that are scheduled when it gets to them. An event that is held now may be
-            // postponed later. These two fields of the group make PendingActions remember such an event.
+            // postponed after the round has gone past it. So PendingActions adds each postponed event up to
+            // erasureCheckedThrough to mayBeErased.
             erasures = journaled.source.erasures();
             group.erasureCheckedThrough = group.pending.isEmpty() ? Position.ZERO : group.pending.lastKey();
             group.mayBeErased.clear();
         }
-        List<Position> ids = group.pending.tailMap(reached == null ? Position.ZERO : reached, false).values().stream()
-                .filter(TrackedEvent::isScheduled)
-                .limit(IDS_AT_ONCE)
-                .map(tracked -> tracked.id)
-                .toList();
+        List<Position> ids =
+                group.pending.tailMap(roundPosition == null ? Position.ZERO : roundPosition, false).values().stream()
+                        .filter(TrackedEvent::isScheduled)
+                        .limit(IDS_AT_ONCE)
+                        .map(tracked -> tracked.id)
+                        .toList();
         // The round ends with a batch that is short and was read completely.
         return check(ids, room)
-                .andThen(read -> reached =
+                .andThen(read -> roundPosition =
                         read.result() == ids.size() && ids.size() < IDS_AT_ONCE ? null : ids.get(read.result() - 1))
                 .mapEmpty();
     }
 
     /**
-     * Reads these events, and ends the wait of erased and missing ones. Returns how many of the first ids were checked.
+     * Reads these events, and makes the erased and missing ones due. The read may stop early, so this returns the
+     * number of ids, from the start of the list, that were checked.
      */
     private Future<Integer> check(List<Position> ids, Lease room) {
         return Fetch.of(journaled, ids, ReadAhead.PAGE_BYTES, room)

@@ -25,7 +25,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Reads events by their ids. Ids that lie close together share a page. One event loop. */
+/**
+ * Reads events by their ids, and holds the result. One event loop.
+ *
+ * <p>A stream can only be read in ranges. So a fetch starts a range read, a <i>scan</i>, just before the lowest wanted
+ * id, and picks all wanted events from the page. An id that the scan goes past without finding it is <i>gone</i>. The
+ * fetch then starts a new scan at the lowest id that remains. So ids that lie close together share a page.
+ */
 final class Fetch {
 
     private static final int PAGE_EVENTS_MIN = 32;
@@ -123,7 +129,7 @@ final class Fetch {
                 .onComplete(page -> read(scan, page), done::fail);
     }
 
-    /** Takes the wanted events from a page, records the wanted ids that the page has passed as gone, and goes on. */
+    /** Takes the wanted events from a page, records the wanted ids that it lacks as gone, and goes on. */
     private void read(Reads.Scan scan, ReadPage page) {
         int before = wanted.size();
         List<Slice> found = new ArrayList<>();
@@ -133,9 +139,10 @@ final class Fetch {
                     i++) {
                 Position id = slice.chunk().position(i);
                 if (page.complete()) {
-                    pass(id.previous(), page);
+                    markGoneThrough(id.previous(), page);
                 }
-                // Accept only the lowest undecided id. An incomplete page doesn't show if earlier ones are gone.
+                // Accept only the lowest wanted id. An incomplete page may lack events that are merely unreachable, so
+                // lower ids then stay wanted. Callers rely on the result covering the lowest ids without an omission.
                 if (!wanted.isEmpty() && wanted.first().equals(id) && wanted.remove(id)) {
                     found.add(new Slice(slice.chunk(), i, i + 1));
                     bytesLeft -= slice.chunk().jsonLength(i);
@@ -143,10 +150,10 @@ final class Fetch {
             }
         }
         keep(found);
-        // The page has also passed the ids after its last event, up to its cursor, or all ids if it ends the stream.
-        // That doesn't hold if the limit of bytes has stopped the loop above.
+        // Wanted ids after the page's last event are gone too: up to its cursor, or all of them if the page ends the
+        // stream. That doesn't hold if the limit of bytes has stopped the loop above.
         if (page.complete() && (bytesLeft > 0 || events.isEmpty())) {
-            pass(page.bounded() ? Position.MAX : page.cursor().position(), page);
+            markGoneThrough(page.bounded() ? Position.MAX : page.cursor().position(), page);
         }
         if (wanted.size() < before) {
             // Start a new scan, because the next wanted event may be far ahead.
@@ -164,7 +171,7 @@ final class Fetch {
     }
 
     /** Records the wanted ids up to a position as gone, because the read has come that far without finding them. */
-    private void pass(Position through, ReadPage page) {
+    private void markGoneThrough(Position through, ReadPage page) {
         while (!wanted.isEmpty() && !wanted.first().isAfter(through)) {
             Position id = Objects.requireNonNull(wanted.pollFirst());
             gone.put(

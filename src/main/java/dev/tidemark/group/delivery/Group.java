@@ -30,8 +30,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one group. The stored part changes only through {@link #apply}, both in a replay of the journal and
- * afterwards. {@link State} explains the states of a pending event. A <i>move back</i> sets the position to an earlier
- * event; it is the usual reason for pending events above the position. One event loop.
+ * afterwards. One event loop.
+ *
+ * <p>The core is a {@link #position} in the stream, and the events that the group has passed but isn't done with. These
+ * <i>tracked</i> events are {@link #pending} or {@link #dead}. Each has a {@link State}:
+ *
+ * <ol>
+ *   <li>A take passes a new event, which is then <i>held</i> by the consumer. An acknowledgement removes the event.
+ *   <li>After a release, the event is <i>delayed</i> for a while, and then <i>due</i>. A held event also becomes due if
+ *       it gets no acknowledgement within {@code ack_wait}. The next take makes a due event held again.
+ *   <li>The event becomes <i>dead</i> if a consumer rejects it, or if it fails after {@code max_deliveries} deliveries.
+ *   <li>With {@code order_key}, a new event begins as <i>waiting</i>, in the queue of its key.
+ *   <li>With {@code due_at}, a new event begins as <i>scheduled</i>, as is an event that a consumer postpones. Such an
+ *       event <i>wakes</i>, which means that it becomes due, at its due time.
+ * </ol>
+ *
+ * <p>A <i>move back</i> sets the position to an earlier event. Pending events stay, so some may then lie above the
+ * position.
+ *
+ * <p>Each {@code room} method returns how many more events or keys a limit allows. The limits are the settings
+ * {@code max_pending} and {@code max_waiting}, and the caps on tracked events that protect the heap.
  */
 final class Group {
 
@@ -49,10 +67,12 @@ final class Group {
     /** The ordinal of the last event at or below the position; -1 if it isn't known. */
     long ordinal = -1;
 
-    /** True until a take has reported that the adopted key was recreated. */
+    /** True if the Redis key of this adopted stream was recreated, and no take has reported that yet. */
     boolean reset;
 
-    /** The gaps that are already reported, but that end above the position. */
+    /**
+     * The gaps that are already reported, but that end above the position. Reads report them again, and takes must not.
+     */
     List<KnownGap> knownGaps = List.of();
 
     Tally tally = Tally.NONE;
@@ -61,9 +81,10 @@ final class Group {
     final NavigableMap<Position, TrackedEvent> dead = new TreeMap<>();
     final Map<String, ConsumerState> consumers = new LinkedHashMap<>();
 
-    // Each pending event is in one of these four sets, unless it waits for its key.
+    // The next four sets index the pending events. Each event is in one of them, unless it waits for earlier events of
+    // its order key. The first event of a key may be in "due" while its state is still WAITING.
 
-    /** Sorted by the end of {@code ack_wait}. */
+    /** The events that consumers work on, sorted by the end of their {@code ack_wait}. */
     final Set<TrackedEvent> held = new LinkedHashSet<>();
 
     /** Released events, sorted by the end of their delay. */
@@ -73,20 +94,20 @@ final class Group {
     /** The events that the next take may get, sorted by id. */
     final NavigableSet<TrackedEvent> due = new TreeSet<>(Comparator.comparing(tracked -> tracked.id));
 
-    /** Sorted by due time. */
+    /** The events that wait for a time from {@code due_at} or a postponement, sorted by that time. */
     final NavigableSet<TrackedEvent> scheduled = new TreeSet<>(
             Comparator.<TrackedEvent>comparingLong(tracked -> tracked.dueMs).thenComparing(tracked -> tracked.id));
 
-    /** Null unless the group has {@code order_key}. */
+    /** The pending events again, in one queue for each key. Null unless the group has {@code order_key}. */
     @Nullable
     KeyQueues keys;
 
     /**
      * Number of pending events above the position; counted only with {@link #keys}. They exist after a move back, and
-     * can't be delivered before the position reaches them again. So they must not use up the room of the events before
-     * them.
+     * can't be delivered before the position reaches them again. If they counted for {@code max_pending}, they could
+     * fill it, and the position could never advance to them.
      */
-    private int above;
+    private int pendingAbove;
 
     /** Number of scheduled events above the position; counted only with {@link #keys}. */
     private int scheduledAbove;
@@ -94,26 +115,33 @@ final class Group {
     /** The lowest scheduled id; null if it has to be looked up. */
     private @Nullable Position firstScheduled;
 
-    /** Number of events without a key or due time that were passed since the load. */
+    /**
+     * Number of events that were passed since the group was loaded, and that had no value at the path of
+     * {@code order_key} or {@code due_at}. With {@link #hasSeenKey}, this lets the status warn of a mistyped path.
+     */
     long keyless;
 
-    /** True if an event with a key or due time was seen since the load. */
+    /** True if an event with a value at that path was seen since the group was loaded. */
     boolean hasSeenKey;
 
     final SuspiciousDueTimes suspiciousTimes = new SuspiciousDueTimes();
     final FirstSeenTimes firstSeen = new FirstSeenTimes();
 
-    /** True if the {@link ReadAhead} must be read again, because an event above the position was postponed or became due. */
+    /**
+     * True if the {@link ReadAhead} must be read again. The read-ahead leaves out the events that are scheduled when it
+     * reads them. So it is outdated once an event above the position is postponed, or wakes.
+     */
     boolean isReadAheadOutdated;
 
     /**
-     * The highest pending id when {@link ErasedJobs} began its last round. That round skips events that aren't
-     * postponed yet.
+     * The highest pending id when {@link ErasedJobs} began its last round, a search of all scheduled events for erased
+     * ones. The round misses an event that is held during the round, and is postponed afterwards.
      */
     Position erasureCheckedThrough = Position.ZERO;
 
     /**
-     * Events up to {@link #erasureCheckedThrough} that were postponed after that round began, and so still need their check.
+     * The events that the round may have missed: those up to {@link #erasureCheckedThrough} that were postponed after
+     * it began. {@link ErasedJobs} checks them separately.
      */
     final NavigableSet<Position> mayBeErased = new TreeSet<>();
 
@@ -121,7 +149,8 @@ final class Group {
     private long failureBytes;
 
     /**
-     * The position after which lost journal records may have delivered events; null if the replay found no such loss.
+     * The position to which the group must go back after the replay, because journal records are lost; null if the
+     * replay found no such loss. See {@link #setPosition}.
      */
     @Nullable
     Position replayFrom;
@@ -152,7 +181,7 @@ final class Group {
                 + (keys == null ? 0 : (long) KeyQueues.EVENT_BYTES * pending.size());
     }
 
-    /** Builds the change that sets an event's delivery state to any {@link State}, and keeps its key and due time. */
+    /** Builds the change that gives an event another delivery state, and keeps its key and due time. */
     Change.SetState stateChange(TrackedEvent tracked, DeliveryState state) {
         return stateChange(tracked, state, tracked.dueMs);
     }
@@ -165,7 +194,10 @@ final class Group {
                 dueMs == 0 ? List.of() : List.of(dueMs));
     }
 
-    /** The oldest {@link StoredFormat} whose servers understand this state. */
+    /**
+     * The oldest {@link StoredFormat} whose servers understand this state. A postponed event needs a newer format than
+     * the settings may, because it has a due time.
+     */
     int storedFormat() {
         return Stream.concat(pending.values().stream(), dead.values().stream()).anyMatch(tracked -> tracked.dueMs != 0)
                 ? Math.max(StoredFormat.WAITING_JOBS, settings.storedFormat())
@@ -210,24 +242,26 @@ final class Group {
     }
 
     /**
-     * Number of events that a group with keys may still pass under {@code max_pending}. Pending events above the
-     * position don't count.
+     * Number of new events that a group with {@code order_key} may still make pending, under {@code max_pending} and
+     * {@code max_waiting}. Pending events above the position don't count.
      */
     int roomToPass() {
         // Waiting and scheduled events get room beyond max_pending, unless the process is short of room.
         int extra = isServerCrowded() ? 0 : settings.waitingMax() + scheduled.size() - scheduledAbove;
         // For example, with max_pending 100, max_waiting 500 and 450 pending events, 150 more may be passed.
-        return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + above);
+        return roomForKeys() <= 0 ? 0 : Math.max(0, settings.pendingMax() + extra - pending.size() + pendingAbove);
     }
 
     /**
-     * Number of keys that may be added. With {@code max_waiting}, the first event of each key counts for {@code
-     * max_pending}, unless it is scheduled.
+     * Number of further keys that may have pending events. With {@code max_waiting}, a group may have more pending
+     * events than {@code max_pending}, so that setting limits the keys instead: only the first event of each key
+     * counts. A key whose first event is scheduled doesn't count. Without {@code max_waiting}, keys have no limit of
+     * their own.
      */
     int roomForKeys() {
         return keys == null || settings.waitingMax() == 0
                 ? Integer.MAX_VALUE
-                : settings.pendingMax() - (above == 0 ? keys.size() : keys.sizeThrough(position));
+                : settings.pendingMax() - (pendingAbove == 0 ? keys.size() : keys.sizeThrough(position));
     }
 
     /**
@@ -241,29 +275,35 @@ final class Group {
             return Integer.MAX_VALUE;
         }
         // Due events above the position can't be delivered yet, so they don't count.
-        long offered = above == 0
+        long deliverable = pendingAbove == 0
                 ? due.size()
                 : due.stream()
                         .takeWhile(tracked -> !tracked.id.isAfter(position))
                         .count();
-        return (int) Math.max(0, settings.pendingMax() - held.size() - delayed.size() - offered);
+        return (int) Math.max(0, settings.pendingMax() - held.size() - delayed.size() - deliverable);
     }
 
-    /** Number of events that may be added to the scheduled ones. */
+    /**
+     * Number of events that may be added to the scheduled ones. Usually only the caps on tracked events limit them.
+     * While the server is crowded, they also count for {@code max_pending}.
+     */
     int roomToSchedule() {
         return Math.min(
                 roomToTrack(),
                 isServerCrowded() ? Math.max(0, settings.pendingMax() - pending.size()) : Integer.MAX_VALUE);
     }
 
-    /** The time at which the next scheduled event can become due; {@link Long#MAX_VALUE} for never. */
+    /**
+     * The time at which the next scheduled event can become due, monotonic milliseconds; {@link Long#MAX_VALUE} if
+     * there is none, or no room for it.
+     */
     long nextWakeMs() {
         return scheduled.isEmpty() || roomToWake() == 0 ? Long.MAX_VALUE : dueAtMs(scheduled.first());
     }
 
     /**
-     * True if the process has used three quarters of its room for events. All pending events then count for {@code
-     * max_pending}, so that other groups have room.
+     * True if all groups together have used three quarters of the process's cap on tracked events. Waiting and
+     * scheduled events then count for {@code max_pending} too, so that room remains for other groups.
      */
     boolean isServerCrowded() {
         return ports.trackedEvents() > GroupLimits.PROCESS_TRACKED_MAX / 4 * 3;
@@ -271,7 +311,7 @@ final class Group {
 
     /** True if a group with keys was moved back, and has pending events above its position. */
     boolean hasPendingAbove() {
-        return above > 0;
+        return pendingAbove > 0;
     }
 
     boolean tracks(Position id) {
@@ -284,8 +324,8 @@ final class Group {
     }
 
     /**
-     * True if the event has failed so often that its next delivery has no other event. So one bad event doesn't make
-     * dead letters of its whole batch.
+     * True if the event has failed so often that its next delivery has no other event. A bad event may crash its
+     * consumer, and so fail its whole batch each time. Without this rule, all events of that batch would become dead.
      */
     boolean goesAlone(TrackedEvent tracked) {
         // That is the third delivery, or the second if max_deliveries allows no third. The first never goes alone.
@@ -293,14 +333,14 @@ final class Group {
     }
 
     void apply(Change change) {
-        if (change instanceof Change.SetState hold) {
-            track(hold);
+        if (change instanceof Change.SetState setState) {
+            track(setState);
         } else if (change instanceof Change.Forget forget) {
             forget.ids().forEach(this::remove);
         } else if (change instanceof Change.SetPosition set) {
             setPosition(set);
-        } else if (change instanceof Change.SetKnownGaps know) {
-            knownGaps = know.gaps();
+        } else if (change instanceof Change.SetKnownGaps setGaps) {
+            knownGaps = setGaps.gaps();
         } else if (change instanceof Change.Count count) {
             tally = count.tally();
         } else if (change instanceof Change.Define define) {
@@ -309,7 +349,7 @@ final class Group {
                 keys = new KeyQueues(due);
             }
         } else if (change instanceof Change.Join join) {
-            holder(join.consumer()).seenMs = ports.nowMs();
+            consumerOrNew(join.consumer()).seenMs = ports.nowMs();
         } else if (change instanceof Change.Leave leave) {
             ConsumerState consumerState = consumers.get(leave.consumer());
             if (consumerState != null && consumerState.pending == 0) {
@@ -350,12 +390,12 @@ final class Group {
     }
 
     private void countAbove(TrackedEvent tracked, int step) {
-        above += step;
+        pendingAbove += step;
         scheduledAbove += tracked.isScheduled() ? step : 0;
     }
 
     /** Returns a consumer's state, and creates it if the consumer is new. */
-    private ConsumerState holder(String consumer) {
+    private ConsumerState consumerOrNew(String consumer) {
         ConsumerState consumerState = consumers.get(consumer);
         if (consumerState == null) {
             consumerState = new ConsumerState(ports.nowMs());
@@ -366,20 +406,23 @@ final class Group {
     }
 
     /** Makes the change's events pending or dead, and replaces their earlier state. */
-    private void track(Change.SetState hold) {
-        DeliveryState state = hold.state();
+    private void track(Change.SetState setState) {
+        DeliveryState state = setState.state();
         // The journal has the end of a delay as wall time. Timers use monotonic time, so convert it.
         long leftMs = state.state() == State.DELAYED
                 ? Math.min(state.dueMs() - ports.clock().wallMs(), GroupLimits.DELAY_MS_MAX)
                 : 0;
         long atMs = ports.nowMs() + Math.max(0, leftMs);
-        // With due_at, a record may have the due times in its field for keys.
-        List<Long> times = settings.dueAt() != null && hold.times().isEmpty() ? hold.keys() : hold.times();
-        for (int i = 0; i < hold.ids().size(); i++) {
-            Position id = hold.ids().get(i);
+        // A journal record in an older form has the due times of due_at in its field for keys.
+        List<Long> times = settings.dueAt() != null && setState.times().isEmpty() ? setState.keys() : setState.times();
+        for (int i = 0; i < setState.ids().size(); i++) {
+            Position id = setState.ids().get(i);
             long dueMs = times.isEmpty() ? 0 : times.get(i);
             TrackedEvent tracked = new TrackedEvent(
-                    id, hold.keys().isEmpty() ? KeyPath.NONE : hold.keys().get(i), dueMs, state);
+                    id,
+                    setState.keys().isEmpty() ? KeyPath.NONE : setState.keys().get(i),
+                    dueMs,
+                    state);
             failureBytes += failureBytes(tracked);
             tracked.atMs = atMs;
             if (state.state() == State.DEAD) {
@@ -408,7 +451,7 @@ final class Group {
     /** Adds a pending event to its consumer's counts, to the set of its state, and to the queue of its key. */
     private void link(TrackedEvent tracked) {
         if (!tracked.isWaiting()) {
-            ConsumerState consumerState = holder(tracked.state.consumer());
+            ConsumerState consumerState = consumerOrNew(tracked.state.consumer());
             consumerState.pending++;
             consumerState.held += tracked.state.state() == State.HELD ? 1 : 0;
             consumerState.recordTicket(tracked.state.ticket());
@@ -432,7 +475,7 @@ final class Group {
         }
         failureBytes -= failureBytes(tracked);
         if (!tracked.isWaiting()) {
-            ConsumerState consumerState = holder(tracked.state.consumer());
+            ConsumerState consumerState = consumerOrNew(tracked.state.consumer());
             consumerState.pending--;
             consumerState.held -= tracked.state.state() == State.HELD ? 1 : 0;
             // A consumer that holds nothing no longer holds an event that was delivered alone.
@@ -496,7 +539,10 @@ final class Group {
         };
     }
 
-    /** The next time at which an event becomes due; {@link Long#MAX_VALUE} for never. */
+    /**
+     * The next time at which a held or delayed event becomes due, monotonic milliseconds; {@link Long#MAX_VALUE} for
+     * never.
+     */
     long nextDueMs() {
         return Math.min(
                 held.isEmpty() ? Long.MAX_VALUE : dueAtMs(held.iterator().next()),
@@ -512,7 +558,9 @@ final class Group {
     /** Number of events that may be added to the pending and dead ones. */
     int roomToTrack() {
         long left = GroupLimits.PROCESS_TRACKED_MAX - ports.trackedEvents();
-        // Any group may use the process's room outside the reserve. Only a small group may use the reserve too.
+        // The last part of the process's room is a reserve, so that a few large groups can't stop all others. Any group
+        // may use the room outside the reserve. A group may use the reserve only up to TRACKED_IN_RESERVE events in
+        // all.
         long share = Math.max(
                 left - GroupLimits.PROCESS_TRACKED_RESERVE,
                 Math.min(left, GroupLimits.TRACKED_IN_RESERVE - trackedCount()));

@@ -22,13 +22,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports the state of one group: its status, its pending events, and its warnings for the health check. One event
  * loop.
+ *
+ * <p>Most of the status comes from memory. The backlog needs a read of the group's next event ({@link #ahead}). With
+ * {@code due_at}, its age needs further events ({@link Ages}). If the queue of an order key blocks the group, the text
+ * of that key is read too ({@link KeyTexts}), because the group stores only its hash.
+ *
+ * <p>A <i>quiet</i> call comes from metrics, an overview of many streams, or {@link #watch}. It doesn't wake an idle
+ * stream.
  */
 final class GroupReporter {
 
     /** Shortest time between two checks of {@link #watch}. */
     private static final long WATCH_MS = 1_000;
 
-    /** Longest wait for a key in metrics and overviews. */
+    /** Longest wait for the text of an order key, in a quiet call. */
     private static final long QUIET_KEY_MS = 250;
 
     private final JournaledGroups journaled;
@@ -36,7 +43,7 @@ final class GroupReporter {
     private final Ages ages;
     private long nextWatchMs = Long.MIN_VALUE;
 
-    /** True while this group has a warning about waiting events in the health check. */
+    /** True while the health check has the warning from {@link #updateHealth}. */
     private boolean warns;
 
     GroupReporter(JournaledGroups journaled, Group group) {
@@ -48,10 +55,11 @@ final class GroupReporter {
     /**
      * Builds the group's status.
      *
-     * @param checked the position up to which there is nothing to deliver
+     * @param skippedThrough the group's position, or a later one if the group is known to skip all events in between
+     * @param withConsumers true for a single group's full status; false for an entry in a list of groups
      */
-    Future<GroupInfo> info(Position checked, boolean withConsumers) {
-        return ahead(checked, /* quiet= */ false)
+    Future<GroupInfo> info(Position skippedThrough, boolean withConsumers) {
+        return ahead(skippedThrough, /* quiet= */ false)
                 .compose(ahead -> info(ahead, withConsumers, /* quiet= */ false))
                 .compose(journaled::afterStored);
     }
@@ -65,11 +73,11 @@ final class GroupReporter {
     record Ahead(Pages.@Nullable First next, long idleOrdinal) {}
 
     /** Reads the first event after a position. With {@code quiet}, an idle stream stays idle. Never fails. */
-    Future<Ahead> ahead(Position checked, boolean quiet) {
+    Future<Ahead> ahead(Position skippedThrough, boolean quiet) {
         GroupStream source = journaled.source;
         return (quiet
-                        ? source.readWithoutWaking(checked)
-                        : source.above(checked).map(scan -> new Reads.Glance(scan, -1)))
+                        ? source.readWithoutWaking(skippedThrough)
+                        : source.above(skippedThrough).map(scan -> new Reads.Glance(scan, -1)))
                 .compose(glance -> Pages.first(source, Future.succeededFuture(glance.scan()))
                         .map(next -> new Ahead(next, glance.lastOrdinal())))
                 .otherwise(new Ahead(null, -1));
@@ -83,11 +91,11 @@ final class GroupReporter {
     }
 
     /** Updates the group's warning in the health check, while takes come but no client asks for the status. */
-    void watch(Position checked) {
+    void watch(Position skippedThrough) {
         if ((warns || BlockageWarnings.isPossible(group)) && journaled.ports.nowMs() >= nextWatchMs) {
             // Start no other check until this one has ended.
             nextWatchMs = Long.MAX_VALUE;
-            ahead(checked, /* quiet= */ true).onSuccess(ahead -> {
+            ahead(skippedThrough, /* quiet= */ true).onSuccess(ahead -> {
                 nextWatchMs = journaled.ports.nowMs() + WATCH_MS;
                 updateHealth(nextId(ahead));
             });
@@ -95,12 +103,16 @@ final class GroupReporter {
     }
 
     /**
-     * Sets or clears the warning about waiting events. It quotes no key, because it goes to health and log. {@link
-     * Takes} warns of a full group.
+     * Sets or clears the group's warning in the health check. The warning says that events which wait for a time or a
+     * key fill a limit, or that retention may remove events before they are due. It quotes no order key, because it
+     * goes to the health check and the log.
+     *
+     * @param next the group's next event; null if there is none
      */
     private void updateHealth(@Nullable Position next) {
         if (journaled.has(group)) {
-            // Leave out the warning about limits if no event is held back, if the group is full, or if it is paused.
+            // Leave out the warning about limits if there is no next event to hold back, or if the group is paused.
+            // Likewise if the group has no room for tracked events, because Takes warns of that.
             warn(BlockageWarnings.join(
                     next == null || group.roomToTrack() == 0 || group.settings.paused()
                             ? ""
@@ -137,9 +149,16 @@ final class GroupReporter {
                         .map(keys -> describe(ahead, withConsumers, dueMs, keys)));
     }
 
+    /**
+     * Builds the status from the results of the reads.
+     *
+     * @param firstDueMs the earliest time at which an event after the position may be due, Unix milliseconds
+     * @param keys the texts of order keys, by event id
+     */
     private GroupInfo describe(Ahead ahead, boolean withConsumers, long firstDueMs, Map<Position, String> keys) {
         Pages.First next = ahead.next;
-        // Each of the two is -1 if it is unknown: the first is for an idle stream, and the second for an open one.
+        // The ordinal of the stream's newest event. The first value is known only for an idle stream, and the second
+        // only for an awake one. An unknown value is -1.
         long lastOrdinal = Math.max(ahead.idleOrdinal, journaled.source.lastOrdinal());
         Position finish = journaled.source.finish();
         Position id = nextId(ahead);
@@ -174,6 +193,11 @@ final class GroupReporter {
                 scheduled(withConsumers));
     }
 
+    /**
+     * Summarizes the scheduled events; null if the group has none, and has no {@code due_at}.
+     *
+     * @param withOthers true to also find the lowest and highest pending id that is neither scheduled nor waiting
+     */
     private GroupInfo.@Nullable Scheduled scheduled(boolean withOthers) {
         if (group.settings.dueAt() == null && group.scheduled.isEmpty()) {
             return null;
@@ -192,6 +216,7 @@ final class GroupReporter {
                 firstDelivered(pending.descendingMap()));
     }
 
+    /** Like {@link #scheduled}, for the events that wait for their key; null without {@code order_key}. */
     private GroupInfo.@Nullable Waiting waiting(boolean withOthers) {
         KeyQueues keys = group.keys;
         if (keys == null) {
@@ -209,6 +234,7 @@ final class GroupReporter {
                 firstDelivered(pending.descendingMap()));
     }
 
+    /** The id of the first event that is neither scheduled nor waiting; zero if there is none. */
     private static Position firstDelivered(Map<Position, TrackedEvent> events) {
         return events.values().stream()
                 .filter(tracked -> !tracked.isWaiting())
@@ -275,8 +301,9 @@ final class GroupReporter {
     private PendingPage.Event event(TrackedEvent tracked, long wallMs) {
         DeliveryState state = tracked.state;
         long dueAtMs = group.dueAtMs(tracked);
-        // The two computed values are the idle time and the time until the event is due. The idle time is 0 for an
-        // event that waits, or that was scheduled and has had no delivery since. The other is -1 for never.
+        // The first computed value is the idle time, the time since the last delivery. It is 0 for a waiting or
+        // scheduled event, and for one that was scheduled and has had no delivery since. The second is the time until
+        // the event is due, or -1 for never.
         return new PendingPage.Event(
                 tracked.id,
                 state.state(),

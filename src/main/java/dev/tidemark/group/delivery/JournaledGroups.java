@@ -34,7 +34,7 @@ final class JournaledGroups {
     private final NavigableMap<String, Group> groups = new TreeMap<>();
 
     /** Counts the heap of pending and dead events. {@link #consumers} counts that of the consumers. */
-    private final Lease kept;
+    private final Lease trackedLease;
 
     private final Lease consumers;
 
@@ -49,7 +49,7 @@ final class JournaledGroups {
             GroupStream source, JournalLog log, JournalLoad.Found found, GroupPorts ports, Consumer<Problem> failed) {
         this.source = source;
         this.ports = ports;
-        kept = ports.memory().lease(MemoryUse.PENDING);
+        trackedLease = ports.memory().lease(MemoryUse.PENDING);
         consumers = ports.memory().lease(MemoryUse.CONSUMERS);
         Generation generation = source.id().generation();
         journal = new Journal(
@@ -91,11 +91,11 @@ final class JournaledGroups {
      */
     private void rewindAfterLoss() {
         for (Group group : groups.values()) {
-            Position doubted = group.replayFrom;
-            if (doubted != null) {
+            Position lastComplete = group.replayFrom;
+            if (lastComplete != null) {
                 // Go back to where the records were last complete. The ordinal there is unknown (-1). Gaps after that
                 // position are reported again.
-                group.apply(new Change.SetPosition(null, Position.min(doubted, group.position), -1, group.reset));
+                group.apply(new Change.SetPosition(null, Position.min(lastComplete, group.position), -1, group.reset));
                 group.apply(new Change.SetKnownGaps(List.of()));
             }
             Tally tally = group.tally;
@@ -164,16 +164,16 @@ final class JournaledGroups {
         }
         if (!closed) {
             // Adjust the two memory leases by the difference that this change has made.
-            kept.hold(kept.bytes() + (dropped ? 0 : group.trackedBytes()) - before);
+            trackedLease.hold(trackedLease.bytes() + (dropped ? 0 : group.trackedBytes()) - before);
             consumers.hold(consumers.bytes() + (dropped ? 0 : group.consumerBytes) - consumersBefore);
         }
     }
 
     /**
-     * Runs a read of the stream once memory for a page is reserved.
+     * Runs a read of the stream once memory for a page is reserved. The read gets the lease for that memory.
      *
-     * @param keptBytes heap that the reader keeps meanwhile
-     * @param patient true to wait without a limit
+     * @param keptBytes heap of the buffers that the reader keeps while it waits
+     * @param patient true to wait for the memory without a time limit
      */
     <T> Future<T> withPage(long keptBytes, boolean patient, Function<Lease, Future<T>> read) {
         ClientMemory memory = ports.memory();
@@ -189,7 +189,7 @@ final class JournaledGroups {
     }
 
     void close(Problem why) {
-        kept.release();
+        trackedLease.release();
         consumers.release();
         closed = true;
         journal.close(why);

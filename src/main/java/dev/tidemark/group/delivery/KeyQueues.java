@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * The pending events of a group with {@code order_key}, in one queue for each key. This class enforces the order: an
  * event is delivered only if it is the lowest pending event of its key, and no event of that key is held. One event
  * loop.
+ *
+ * <p>Keys are hashes. Only the first event of a queue can be in the group's set of due events, from which takes get
+ * their events. This class keeps that set up to date after each change.
  */
 final class KeyQueues {
     /** Estimated heap of an event that is the only one in its queue. */

@@ -12,14 +12,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the keys of pending and dead events from their payloads, for display. A group stores only hashes of keys, so
- * erasing a payload also erases its key. Keys that can't be read in time are left out. One event loop.
+ * Reads the order keys of pending and dead events from their payloads, for display. A group stores only hashes of keys,
+ * so erasing a payload also erases its key. Keys that can't be read in time are left out. One event loop.
  */
 final class KeyTexts {
     /** Longest wait for the keys, in a request that a person has made. */
     static final long WAIT_MS = 2_000;
 
     private static final int IDS_AT_ONCE = 100;
+    /** No further batch is read once the payloads so far have this size. */
     private static final long BYTES_MAX = 16 << 20;
 
     private final JournaledGroups journaled;

@@ -33,6 +33,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Changes the pending events and the consumers of one group: acknowledgements, releases, retries, time-outs and the
  * like. {@link Takes} and {@link Claims} choose the events to deliver. One event loop.
+ *
+ * <p>Each method checks the group's state, and expresses the result as a {@link Change}. {@link #change} applies that
+ * in memory at once, and queues it for the journal. The caller waits for the journal before it responds.
+ *
+ * <p>Two kinds of request arrive here. A {@link Settle} applies a <i>verb</i>, such as acknowledge, release or
+ * postpone, to events. Only an event's holder may release it that way. A {@link Release} comes from the Redis port, and
+ * takes events from whichever consumer has them.
  */
 final class PendingActions {
 
@@ -40,11 +47,12 @@ final class PendingActions {
     private static final long DELAY_MS_FIRST = 1_000;
 
     private static final long DELAY_MS_LAST = 300_000;
-    private static final String USED_UP = "max_deliveries";
+    /** The reason that a dead letter gets if it has used up its deliveries. */
+    private static final String REASON_USED_UP = "max_deliveries";
 
     /**
-     * Number of consumers that a group may have even if other groups have used up the process's quota, as long as the
-     * quota isn't exceeded by half.
+     * The consumers of all groups share a quota of memory. A group with fewer consumers than this may add one even if
+     * other groups have used up the quota, up to 1.5 times the quota.
      */
     private static final int CONSUMERS_ASSURED = 16;
 
@@ -65,7 +73,10 @@ final class PendingActions {
         change(group.stateChange(tracked, state));
     }
 
-    /** Makes an event pending regardless of the group's position. Only a group without keys allows this. */
+    /**
+     * Makes an event pending, wherever the group's position is, for the {@code FORCE} option of Redis commands. The
+     * caller must have called {@link #refuseWithKeys}.
+     */
     void force(Position id, DeliveryState state) {
         change(new Change.SetState(state, List.of(id), List.of()));
         count(/* passed= */ 1, 0, 0, 0);
@@ -93,10 +104,11 @@ final class PendingActions {
     /**
      * Advances the group's position, and counts what it has passed.
      *
-     * @param hold the change that makes the passed events pending
+     * @param passed the events and gaps that were removed from the read-ahead
+     * @param makePending the change that makes the passed events pending
      * @param acknowledges true if the events count as acknowledged instead
      */
-    void pass(ReadAhead.Passed passed, Change.SetState hold, boolean acknowledges) {
+    void pass(ReadAhead.Passed passed, Change.SetState makePending, boolean acknowledges) {
         Position position = passed.position;
         if (position == null) {
             return;
@@ -104,8 +116,8 @@ final class PendingActions {
         // After a move back, some of the events may be pending already. Their state is reset, and they are counted only
         // once.
         int before = group.trackedCount();
-        if (!hold.ids().isEmpty() && !acknowledges) {
-            change(hold);
+        if (!makePending.ids().isEmpty() && !acknowledges) {
+            change(makePending);
         }
         change(new Change.SetPosition(group.position, position, passed.ordinal, false));
         // The new position may lie inside a gap. Store such gaps, so that the next read doesn't report them again.
@@ -114,7 +126,7 @@ final class PendingActions {
             change(new Change.SetKnownGaps(
                     Stream.concat(group.knownGaps.stream(), within.stream()).toList()));
         }
-        int acknowledged = acknowledges ? hold.ids().size() : 0;
+        int acknowledged = acknowledges ? makePending.ids().size() : 0;
         // Everything that was passed is now newly tracked, acknowledged, filtered or missed.
         count(
                 group.trackedCount() - before + acknowledged + passed.filtered + passed.missed,
@@ -145,9 +157,10 @@ final class PendingActions {
         ClientMemory memory = journaled.ports.memory();
         long quota = memory.quota(MemoryUse.CONSUMERS);
         long needed = GroupLimits.consumerBytes(consumer);
-        // "surplus" is the number of bytes by which the new consumer would exceed the process's quota. A group with few
-        // consumers may go half above the quota. If there is a surplus, this group forgets idle consumers, but only to
-        // free as much as the new one needs. Without one, bytesMax isn't below the present size.
+        // "surplus" is the number of bytes by which the new consumer would exceed the process's quota, which is 1.5
+        // times as high for a group with few consumers. Without a surplus, the loop below doesn't run. With one, this
+        // group forgets idle consumers, but frees no more than the new one needs. For example, with a surplus of 5,000
+        // bytes and 260 needed, the group shrinks by 260 bytes.
         long surplus = memory.bytes(MemoryUse.CONSUMERS)
                 + needed
                 - (group.consumers.size() < CONSUMERS_ASSURED ? quota / 2 * 3 : quota);
@@ -232,7 +245,9 @@ final class PendingActions {
         return missed;
     }
 
-    /** Stops the group at the first of these events that is pending, if the group has {@code on_gap: stop}. */
+    /**
+     * Records the first of these lost events that is pending. If the group has {@code on_gap: stop}, takes then fail.
+     */
     void stopAt(NavigableMap<Position, Gap.Reason> gone) {
         gone.entrySet().stream()
                 .filter(event -> group.pending.containsKey(event.getKey()))
@@ -240,6 +255,7 @@ final class PendingActions {
                 .ifPresent(event -> group.lostPendingEvent = gapOf(event.getKey(), event.getValue()));
     }
 
+    /** Builds the gap for a single lost event. */
     Gap gapOf(Position id, Gap.Reason reason) {
         return new Gap(journaled.source.id().generation().lastBelow(id), id, reason, 1);
     }
@@ -272,7 +288,10 @@ final class PendingActions {
                 .warn(journaled.id(group), "events were gone before the group was done with them", Warnings.LOSS_MS);
     }
 
-    /** Applies all time-outs that have passed: of delays, of {@code ack_wait}, and of scheduled events. */
+    /**
+     * Applies all time-outs that have passed: of the delays of released events, of {@code ack_wait}, and of scheduled
+     * events.
+     */
     void expire() {
         endWaits();
         makeScheduledDue();
@@ -295,9 +314,10 @@ final class PendingActions {
                 mark(first, first.state.failed(DueTime.fault(first.dueMs)).dead("due_at"));
             } else if (first.dueMs <= wallMs && room > 0) {
                 mark(first, first.state.due());
+                // After a move back, the read-ahead may have left this event out, because it was scheduled.
                 group.isReadAheadOutdated |= first.id.isAfter(group.position);
-                // Compute the room again when it seems used up, because an event that isn't the first of its key has
-                // used none.
+                // Count the room down, but compute it again before it reaches 0. With order_key, an event that isn't
+                // the first of its key goes on waiting, and so has used no room.
                 room = room > 1 ? room - 1 : group.roomToWake();
             } else {
                 return;
@@ -305,7 +325,9 @@ final class PendingActions {
         }
     }
 
-    /** Makes delayed events due whose delay is over, and held ones whose {@code ack_wait} is. */
+    /**
+     * Makes events due again: the delayed ones whose delay is over, and the held ones whose {@code ack_wait} is over.
+     */
     private void endWaits() {
         long nowMs = journaled.ports.nowMs();
         if (group.nextDueMs() > nowMs) {
@@ -345,7 +367,7 @@ final class PendingActions {
 
     /** Makes a dead letter of an event that has used up its deliveries. */
     void markDead(TrackedEvent tracked) {
-        mark(tracked, tracked.state.dead(USED_UP));
+        mark(tracked, tracked.state.dead(REASON_USED_UP));
     }
 
     private void delay(TrackedEvent tracked, long wallMs, long delayMs) {
@@ -354,10 +376,10 @@ final class PendingActions {
 
     /** Makes the events of a take due, as if they had never been delivered. */
     void withdraw(String consumer, long ticket) {
-        List<TrackedEvent> given = group.held.stream()
+        List<TrackedEvent> delivered = group.held.stream()
                 .filter(tracked -> tracked.state.ticket() == ticket && tracked.isHeldBy(consumer))
                 .toList();
-        given.forEach(tracked -> mark(tracked, tracked.state.untried()));
+        delivered.forEach(tracked -> mark(tracked, tracked.state.untried()));
     }
 
     /**
@@ -388,8 +410,8 @@ final class PendingActions {
             }
         }
         // A release with the cause HOPELESS says that no delivery will succeed. With max_deliveries, such an event
-        // becomes dead here. Without, it stays held by nobody and waits for a claim, because takes would deliver it for
-        // ever.
+        // becomes dead here. Without that setting, takes would deliver a due event for ever. So the event stays held by
+        // nobody, where a claim can get it.
         makeDueAgain(
                 released.stream()
                         .distinct()
@@ -425,9 +447,10 @@ final class PendingActions {
         String reason = settle.reason().isEmpty() ? "rejected" : settle.reason();
         switch (settle.verb()) {
             case ACK -> {
-                // Store the ignored ids too. This node's state may be outdated, and a newer owner of the shard may have
-                // delivered these events. Without a write, the client would get a success for an acknowledgement that
-                // was dropped. With one, the journal refuses the append, and the call fails.
+                // Write the ignored ids to the journal too. The shard may have a newer owner that has delivered these
+                // events, which this node doesn't know. Without a write, the client would get a success for an
+                // acknowledgement that was dropped. The write reveals the newer owner: the journal refuses it, and the
+                // call fails.
                 forget(ids);
                 count(0, /* acknowledged= */ found.size(), 0, 0);
             }
@@ -498,8 +521,8 @@ final class PendingActions {
     private void postpone(Set<TrackedEvent> events, long delayMs) {
         long dueMs = journaled.ports.clock().wallMs() + delayMs;
         events.forEach(tracked -> change(group.stateChange(tracked, tracked.state.postponed(), dueMs)));
-        // ErasedJobs has checked only the events that were scheduled at the time. These were held then, and may have
-        // been erased before, so they need a check of their own.
+        // After an erasure, ErasedJobs searches the scheduled events for erased ones. These events may have been held
+        // during its last search, so they need a check of their own.
         events.stream()
                 .map(tracked -> tracked.id)
                 .filter(id -> !id.isAfter(group.erasureCheckedThrough))
@@ -521,7 +544,7 @@ final class PendingActions {
         return group.held.stream().filter(tracked -> tracked.id.isAfter(first)).toList();
     }
 
-    /** True if a call would postpone an event now. */
+    /** True if {@link #settle} would postpone at least one event for this request. */
     boolean postpones(Settle settle) {
         return settle.verb() == Settle.Verb.POSTPONE
                 && Objects.requireNonNull(settle.ids()).stream().anyMatch(id -> target(settle, id) != null);

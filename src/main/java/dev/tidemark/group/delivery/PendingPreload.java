@@ -14,20 +14,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the groups that weren't used since the start, so that their pending events count for the limit of the process.
- * The limit then holds across restarts. This loads all journals of all shards, so it happens only once many pending
- * events are known. That load is called the <i>census</i>. Each shard has one instance. Any thread.
+ * Loads the groups that weren't used since the server started, so that their pending events count for the process's
+ * cap. Each shard has one instance. Any thread.
+ *
+ * <p>Groups are loaded at their first use, and only loaded groups count. After a restart, the first groups could thus
+ * fill the cap, and the others would exceed it when they are loaded. A <i>census</i> prevents that by loading all
+ * groups of a shard. That reads all journals, so it waits until the process has many pending events. The call that
+ * crosses that threshold starts the census of every shard, and waits for them.
  */
 final class PendingPreload {
-    /** The census begins when the known events exceed the limit divided by this number. */
-    private static final int SMALL_PART = 64;
+    /** The census begins when the tracked events of the loaded groups would exceed the cap divided by this number. */
+    private static final int THRESHOLD_DIVISOR = 64;
     /**
      * Longest wait for a shard's census, because a journal may be unreachable. The census itself continues afterwards.
      */
     private static final long WAIT_MS = 5_000;
 
+    /** The censuses that haven't ended. Each entry starts its shard's census if necessary, and returns its end. */
     private final Set<Supplier<Future<Void>>> ofAllShards;
-    private final Supplier<Future<Void>> own = this::count;
+    /** This shard's entry in {@link #ofAllShards}. */
+    private final Supplier<Future<Void>> own = this::startCensus;
+
     private final Supplier<List<StreamName>> streams;
     private final Function<StreamName, Future<?>> load;
     private final GroupPorts ports;
@@ -52,13 +59,14 @@ final class PendingPreload {
      */
     @Nullable
     Future<?> before(int events) {
-        if (ofAllShards.isEmpty() || ports.trackedEvents() + events <= GroupLimits.PROCESS_TRACKED_MAX / SMALL_PART) {
+        if (ofAllShards.isEmpty()
+                || ports.trackedEvents() + events <= GroupLimits.PROCESS_TRACKED_MAX / THRESHOLD_DIVISOR) {
             return null;
         }
         return Future.join(ofAllShards.stream().map(Supplier::get).toList());
     }
 
-    private Future<Void> count() {
+    private Future<Void> startCensus() {
         if (begun.compareAndSet(false, true)) {
             ports.loop().post(() -> {
                 Runnable cancel = ports.loop().schedule(WAIT_MS, this::end);

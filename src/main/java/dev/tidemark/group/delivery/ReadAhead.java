@@ -25,12 +25,34 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group's read-ahead buffer: the events and gaps after the group's position, from which takes get new events. One
- * event loop, and one read at a time. A collection's <i>notice</i> is an event that says that one of the copied streams
- * lacks events.
+ * event loop, and one read at a time.
  *
- * <p>A read turns each page into <i>items</i>, in stream order: a run of events to deliver, a gap, or a run of events
- * that the group skips. A take removes items from the front, and the group's position moves to the end of the last one
- * that was removed. So the buffer always covers the stream from the group's position up to {@link #through}.
+ * <p>The usual sequence:
+ *
+ * <ol>
+ *   <li>{@link #read} reads a page of the stream, and appends it to the buffer as <i>items</i>, in stream order. An
+ *       item is a run of events to deliver, a gap, or a run of events that the group skips.
+ *   <li>If the group has the setting {@code delay}, the items first wait in a second queue. {@link #admitDue} moves
+ *       them on when the delay is over. In this class, <i>due</i> refers only to that delay.
+ *   <li>{@link #take} removes items from the front. The caller moves the group's position to the end of the last one.
+ * </ol>
+ *
+ * <p>So the buffer always covers the stream from the group's position up to {@link #through}.
+ *
+ * <p><b>Gaps.</b> A page has two separate lists, its events and its gaps, and this class merges them. A gap is a range
+ * of ids, {@code (from, to]}. It goes before the first event above {@code from}. For example, a page with the events 1,
+ * 2, 3, 7 and 8 and the gap (3, 6] becomes three items: the events 1 to 3, the gap, and the events 7 and 8.
+ *
+ * <p>Events may <i>survive</i> inside a gap, for example those of another member of a spread stream. If the event 5 had
+ * survived above, the gap's item would move the position only to 4, so that 5 is still delivered. The position then
+ * lies inside the gap, and a read from there reports the rest of that gap again. {@link #knownGaps} filters out such
+ * repeats.
+ *
+ * <p><b>The stream's end.</b> A <i>scan</i> is a range read of several pages. It ends where the stream ended when the
+ * scan began, so only a new scan finds later events. Whenever the stream may have grown, the caller requests an <i>end
+ * check</i>, a new look at the stream's end. The caller numbers these requests, and passes the latest number to
+ * {@link #read}. For example, a scan begins under end check 7, and then a take arrives and requests end check 8. When
+ * the scan ends, {@link #endCheckDone} is 7. That is below 8, so the caller reads again for that take.
  */
 final class ReadAhead {
 
@@ -40,9 +62,18 @@ final class ReadAhead {
     static final long PAGE_BYTES = 256 << 10;
 
     /**
-     * A section of the stream: events to deliver, a gap, or events that don't match the filter.
+     * A section of the stream. It has one of four forms:
      *
-     * @param count number of events in the gap, or of events that don't match
+     * <ul>
+     *   <li>only {@code events}: events to deliver;
+     *   <li>only {@code gap}: missing events;
+     *   <li>neither: events that the group skips, such as blanks and those that its filter rejects;
+     *   <li>both: a collection's notice, an event that says that one of the copied streams lacks events. A group with
+     *       {@code on_gap: stop} stops before the notice, as before a gap. Other groups deliver it as an event.
+     * </ul>
+     *
+     * @param count number of events that the group's tally counts: as missed for a gap, or as filtered for skipped
+     *     events
      * @param through the group's position after this section
      * @param ordinal the ordinal at that position; -1 if it isn't known
      */
@@ -64,6 +95,7 @@ final class ReadAhead {
         @Nullable
         Position position;
 
+        /** The ordinal at {@link #position}; -1 if it isn't known. */
         long ordinal;
     }
 
@@ -73,10 +105,10 @@ final class ReadAhead {
     /** Applies the group's filter; null if it has none. */
     private final @Nullable Sieve sieve;
 
-    /** The sections that takes may get, oldest first. */
+    /** The items that takes may get, oldest first. */
     private final Deque<Item> items = new ArrayDeque<>();
 
-    /** The sections after {@link #items} that still wait for the group's delay. {@link #admitDue} moves them over. */
+    /** The items after {@link #items} that still wait for the group's delay. {@link #admitDue} moves them over. */
     private final Deque<Item> notYetDue = new ArrayDeque<>(1);
 
     private final long delayMs;
@@ -92,21 +124,27 @@ final class ReadAhead {
     /** The ordinal at {@link #through}; -1 if it isn't known, as after a gap. */
     private long ordinal;
 
-    /** Gaps that were read, but aren't among the items yet because no event has followed them. */
+    /**
+     * The gaps that pages have reported, but that aren't items yet. A gap waits here until the first event above its
+     * start is read, because that event shows how far the gap may move the position.
+     */
     private final Deque<Gap> unplacedGaps = new ArrayDeque<>();
 
-    /** The gaps that reach above {@link #through}, and that are already reported or among the items. */
-    private final Set<KnownGap> known;
+    /**
+     * The gaps that mustn't become an item again: the group has passed them, or they are items already. Only gaps that
+     * end above {@link #through} matter, because a read can report only those again.
+     */
+    private final Set<KnownGap> knownGaps;
 
     /** The scan that the next read continues; null if that read begins a new one. */
     private Reads.@Nullable Scan scan;
 
-    /** The number of the request to check the end with which the current scan began; see {@link #read}. */
-    private long scanEndCheck;
+    /** The number of the end check that was the latest when the current scan began. */
+    private long endCheckOfScan;
 
     /**
-     * The highest such number for which a scan has reached the stream's end. A scan fixes its end when it begins, so it
-     * has then seen every event that existed at the time of that request.
+     * The number of the latest end check that is done; -1 if none is. A scan has then read all events that the stream
+     * had when that check was requested.
      */
     long endCheckDone = -1;
 
@@ -116,11 +154,12 @@ final class ReadAhead {
         delayMs = group.settings.delayMs();
         String filter = group.settings.filter();
         sieve = filter == null ? null : new Sieve(Filter.parse(filter));
-        known = new HashSet<>(group.knownGaps);
+        knownGaps = new HashSet<>(group.knownGaps);
         through = group.position;
         ordinal = group.ordinal;
         if (group.reset) {
-            // The adopted key was recreated. The first take reports that as a gap without events.
+            // The Redis key of this adopted stream was deleted and written again. The first take reports that as a gap
+            // with an empty range.
             items.add(new Item(null, new Gap(Position.ZERO, Position.ZERO, Gap.Reason.RESET), 0, through, ordinal));
         }
     }
@@ -130,10 +169,10 @@ final class ReadAhead {
         return (scan == null ? 0 : scan.keptBytes()) + heapBytes(items) + heapBytes(notYetDue);
     }
 
-    private static long heapBytes(Deque<Item> stretches) {
+    private static long heapBytes(Deque<Item> queue) {
         long kept = 0;
         Chunk last = null;
-        for (Item item : stretches) {
+        for (Item item : queue) {
             // A slice keeps its whole chunk alive. Count each chunk once for all consecutive items in it.
             if (item.events != null && item.events.chunk() != last) {
                 last = item.events.chunk();
@@ -143,7 +182,13 @@ final class ReadAhead {
         return kept;
     }
 
-    /** True if more reading wouldn't change a take. */
+    /**
+     * True if another page wouldn't change the response to a take with these limits. Either the buffer fills the take,
+     * or later events couldn't be delivered anyway: they would follow an event that isn't due, or a gap that stops the
+     * group.
+     *
+     * @param stopsAtGap true if the group has {@code on_gap: stop}
+     */
     boolean suffices(int eventsMax, long bytesMax, boolean stopsAtGap) {
         return events >= eventsMax
                 || hasNotYetDue()
@@ -152,8 +197,8 @@ final class ReadAhead {
     }
 
     /**
-     * True if the buffer has events or gaps to deliver. Adjacent filtered sections are joined into one item, so two
-     * items can't both be filtered ones.
+     * True if the buffer has events or gaps to deliver. Adjacent skipped items are joined, so of two items at least one
+     * has something to deliver.
      */
     boolean hasNews() {
         return items.size() > 1 || (!items.isEmpty() && !items.element().isSkipped());
@@ -189,7 +234,9 @@ final class ReadAhead {
                 .anyMatch(item -> item.events != null && !item.events.first().isAfter(gap.to()));
     }
 
-    /** Returns the position up to which no event matches the filter; null if there is nothing to skip. */
+    /**
+     * Returns the end of the skipped events at the buffer's front; null if the buffer doesn't begin with such events.
+     */
     @Nullable
     Position skippable() {
         return !items.isEmpty() && items.element().isSkipped() ? items.element().through : null;
@@ -198,31 +245,33 @@ final class ReadAhead {
     // ---- reading
 
     /**
-     * Reads one more page. Fails if a part of the stream is unreachable.
+     * Reads one more page into the buffer. Continues the current scan, or begins a new one. Fails if a part of the
+     * stream is unreachable.
      *
-     * @param ask a counter that the caller raises whenever the stream may have grown, so that its end must be checked
-     *     again
+     * @param latestEndCheck the number of the caller's latest end check. A scan that begins now will complete that
+     *     check
      */
-    Future<Void> read(long ask) {
-        Reads.Scan begun = scan;
+    Future<Void> read(long latestEndCheck) {
+        Reads.Scan runningScan = scan;
         // Clear the scan until this read has succeeded, so that a new one begins after a failure.
         scan = null;
-        if (begun == null) {
-            scanEndCheck = ask;
+        if (runningScan == null) {
+            endCheckOfScan = latestEndCheck;
             // The new scan starts at "through", and reports these gaps again.
             unplacedGaps.clear();
         }
-        return (begun == null ? source.above(through) : Future.succeededFuture(begun))
+        return (runningScan == null ? source.above(through) : Future.succeededFuture(runningScan))
                 .compose(reading -> Pages.next(source, reading, PAGE_EVENTS, PAGE_BYTES)
                         .compose(page -> {
-                            // Drop an incomplete page in the middle of a scan. An incomplete last page has valid events
-                            // up to the unreachable part, so it is added before the read fails.
+                            // A page is incomplete if some events are unreachable, and the read then fails. If the scan
+                            // ends with that page, its events lie before the unreachable ones, and are added first.
+                            // Otherwise the page is dropped.
                             if (!page.complete() && !page.end()) {
                                 return Future.failedFuture(Pages.unreachable(source));
                             }
                             add(page);
                             scan = page.end() ? null : reading;
-                            endCheckDone = page.end() && page.complete() ? scanEndCheck : endCheckDone;
+                            endCheckDone = page.end() && page.complete() ? endCheckOfScan : endCheckDone;
                             return page.complete()
                                     ? Future.succeededFuture()
                                     : Future.failedFuture(Pages.unreachable(source));
@@ -231,12 +280,13 @@ final class ReadAhead {
 
     /** Turns a page into items, and puts each gap at its position among the events. */
     private void add(ReadPage page) {
-        // Pages report a long loss in parts. Extend each part to the loss's end, which identifies the loss, so that the
-        // group reports it only once.
+        // A page reports only the part of a loss that lies within that page. A gap is recognized by its end, so extend
+        // each part to the end of the whole loss. All parts then look the same, and the group reports the loss once.
         for (Gap part : page.gaps()) {
             Gap gap = source.extendToLoss(part);
             KnownGap same = KnownGap.of(gap);
-            if (!known.contains(same) && unplacedGaps.stream().map(KnownGap::of).noneMatch(same::equals)) {
+            if (!knownGaps.contains(same)
+                    && unplacedGaps.stream().map(KnownGap::of).noneMatch(same::equals)) {
                 unplacedGaps.add(gap);
             }
         }
@@ -252,9 +302,9 @@ final class ReadAhead {
                 rest = new Slice(rest.chunk(), run.to(), rest.to());
             }
         }
-        // These gaps lie after the stream's last event. Add one only if the read has passed its end. Otherwise events
-        // may still be added inside it, and the position must not jump over them. The next scan reports such a gap
-        // again.
+        // At the end of a scan, the remaining gaps lie after the stream's last event, so no event will place them. Add
+        // such a gap only if the scan has read up to the gap's end. Otherwise new events may still get ids inside the
+        // gap, and the position must not jump over them. The next scan then reports the gap again.
         while (page.end()
                 && page.complete()
                 && !unplacedGaps.isEmpty()
@@ -266,8 +316,8 @@ final class ReadAhead {
     }
 
     /**
-     * Adds the unplaced gaps that begin before an event. A gap moves the position at most to just before that event,
-     * because in a spread stream other members have events inside the gap.
+     * Adds the unplaced gaps that begin before the first event of {@code next}. That event may have survived inside a
+     * gap, so a gap moves the position at most to just before the event.
      */
     private void addGapsBelow(Slice next) {
         Position below = source.id().generation().lastBelow(next.first());
@@ -286,17 +336,20 @@ final class ReadAhead {
     }
 
     /**
-     * Adds a gap as an item. The position stays below the gaps that are still unplaced, because a later read wouldn't
-     * report their passed parts.
+     * Adds a gap as an item.
+     *
+     * @param count number of missing events; 0 if it isn't known
+     * @param end the position to which the gap should move the group
      */
     private void addGap(Gap gap, long count, Position end) {
-        // The position after this gap: "end", but not above the start of an unplaced gap, and never lower than before.
-        Position behind =
+        // Gaps may overlap. If this one is (3, 9] and an unplaced one is (5, 7], the position moves only to 5. A take
+        // may end after this item, and a new scan from 9 would never report the second gap. The position never falls.
+        Position newPosition =
                 Position.max(through, unplacedGaps.stream().map(Gap::from).reduce(end, Position::min));
-        through = behind;
+        through = newPosition;
         // Forget the gaps that are passed now. Remember this one if the position stays inside it.
-        known.removeIf(passed -> !passed.to().isAfter(behind));
-        known.addAll(KnownGap.above(behind, List.of(gap)));
+        knownGaps.removeIf(passed -> !passed.to().isAfter(newPosition));
+        knownGaps.addAll(KnownGap.above(newPosition, List.of(gap)));
         ordinal = -1;
         // A gap of unknown size counts as one missed event.
         enqueue(new Item(null, gap, Math.max(1, count), through, ordinal));
@@ -305,15 +358,15 @@ final class ReadAhead {
     /** Adds consecutive events. The stream's finish is passed without being delivered. */
     private void addEvents(Slice run) {
         boolean finishes = Finish.is(run.chunk().type(run.to() - 1));
-        addData(new Slice(run.chunk(), run.from(), run.to() - (finishes ? 1 : 0)));
+        addFiltered(new Slice(run.chunk(), run.from(), run.to() - (finishes ? 1 : 0)));
         if (finishes) {
-            // The finish doesn't count as filtered either (0).
+            // The 0 keeps the finish out of the group's count of filtered events.
             skip(new Slice(run.chunk(), run.to() - 1, run.to()), 0);
         }
     }
 
     /** Adds events, and turns those that the filter rejects, and blanks, into skipped sections. */
-    private void addData(Slice all) {
+    private void addFiltered(Slice all) {
         int from = all.from();
         // Each "kept" is a run of events to deliver. The events between two runs are skipped.
         for (Slice kept :
@@ -325,7 +378,10 @@ final class ReadAhead {
         skip(new Slice(all.chunk(), from, all.to()), all.to() - from);
     }
 
-    /** Adds events, but skips those that are already scheduled. After a move back, these keep their due time. */
+    /**
+     * Adds events, but skips those that are already scheduled. That happens after a move back, when the group reads
+     * pending events again. A scheduled event keeps its due time, so it must not be delivered as a new one.
+     */
     private void addUnscheduled(Slice all) {
         Chunk chunk = all.chunk();
         int from = all.from();
@@ -335,24 +391,25 @@ final class ReadAhead {
         for (int i = from; repeats && i < all.to(); i++) {
             TrackedEvent tracked = group.pending.get(chunk.position(i));
             if (tracked != null && tracked.isScheduled()) {
-                addKept(new Slice(chunk, from, i));
+                addDeliverable(new Slice(chunk, from, i));
                 skip(new Slice(chunk, i, i + 1), 0);
                 from = i + 1;
             }
         }
-        addKept(new Slice(chunk, from, all.to()));
+        addDeliverable(new Slice(chunk, from, all.to()));
     }
 
     /**
-     * Returns the id after which no event may be taken: the first postponed event of an ordered group, or else no
-     * limit.
+     * Returns the lowest id that is postponed in an ordered group; otherwise {@link Position#MAX}. Later events must
+     * wait for that event.
      */
-    private Position endOfTurn() {
+    private Position firstPostponedId() {
         return group.settings.ordered()
                 ? group.scheduled.stream().map(tracked -> tracked.id).reduce(Position.MAX, Position::min)
                 : Position.MAX;
     }
 
+    /** True if the event at this offset from the slice's start is erased. */
     static boolean isBlank(Slice events, int number) {
         return ReservedType.isErased(events.chunk().type(events.from() + number));
     }
@@ -371,11 +428,8 @@ final class ReadAhead {
         return runs;
     }
 
-    /**
-     * Adds events for delivery. A collection's notice becomes an item that is both event and gap, so a group either
-     * delivers it or stops before it.
-     */
-    private void addKept(Slice kept) {
+    /** Adds events for delivery. A collection's notice becomes an item of its own, which is both event and gap. */
+    private void addDeliverable(Slice kept) {
         Chunk chunk = kept.chunk();
         // Cut the events into runs: each notice alone, and the ordinary events between notices together.
         for (int from = kept.from(), to; from < kept.to(); from = to) {
@@ -386,7 +440,7 @@ final class ReadAhead {
             }
             Slice run = new Slice(chunk, from, to);
             Gap gap = isNotice ? new Gap(through, run.first(), Gap.Reason.LOST) : null;
-            reach(run);
+            extendThrough(run);
             enqueue(new Item(run, gap, 0, through, ordinal));
         }
     }
@@ -394,16 +448,18 @@ final class ReadAhead {
     /** Adds events that aren't delivered. {@code filtered} of them count as filtered in the group's tally. */
     private void skip(Slice skipped, int filtered) {
         if (!skipped.isEmpty()) {
-            reach(skipped);
+            extendThrough(skipped);
             enqueue(new Item(null, null, filtered, through, ordinal));
         }
     }
 
-    private void reach(Slice slice) {
+    /** Moves the buffer's end to the last of these events. */
+    private void extendThrough(Slice slice) {
         through = slice.last();
         ordinal = slice.chunk().ordinal(slice.to() - 1);
     }
 
+    /** Appends an item to the buffer. In a group with a delay, the item has to wait for {@link #admitDue}. */
     private void enqueue(Item item) {
         if (delayMs > 0) {
             notYetDue.add(item);
@@ -412,12 +468,13 @@ final class ReadAhead {
         }
     }
 
+    /** Makes an item available to takes. */
     private void admit(Item item) {
         if (item.events != null) {
             events += item.events.count();
             bytes += item.events.jsonBytes();
         }
-        // Join adjacent skipped items, so that a long search without matches needs no memory.
+        // Join adjacent skipped items, so that the buffer doesn't grow while a filter rejects page after page.
         boolean joins = item.isSkipped() && !items.isEmpty() && items.getLast().isSkipped();
         items.add(
                 joins ? new Item(null, null, items.removeLast().count + item.count, item.through, item.ordinal) : item);
@@ -425,7 +482,7 @@ final class ReadAhead {
 
     // ---- the group's delay
 
-    /** Releases to takes all items before the first event whose delay isn't over. */
+    /** Makes items available to takes, up to the first event for which the group's delay isn't over. */
     void admitDue(long wallMs) {
         if (delayMs > 0) {
             group.firstSeen.recordSeen(group, Position.max(through, source.newest()), wallMs);
@@ -452,7 +509,7 @@ final class ReadAhead {
         return !notYetDue.isEmpty();
     }
 
-    /** The wall time at which {@link #admitDue} can release more; {@link Long#MAX_VALUE} for never. */
+    /** The wall time at which {@link #admitDue} can admit the next item; {@link Long#MAX_VALUE} if no item waits. */
     long dueMs() {
         if (notYetDue.isEmpty()) {
             return Long.MAX_VALUE;
@@ -462,6 +519,11 @@ final class ReadAhead {
         return run == null ? 0 : dueMs(run.first());
     }
 
+    /**
+     * The wall time at which an event's delay ends. The delay usually counts from the time in the id;
+     * {@link FirstSeenTimes} has the exception. An adopted stream's id may hold no time, and its event is then due at
+     * once.
+     */
     private long dueMs(Position id) {
         return id.hasTime() ? group.firstSeen.sinceMs(id) + delayMs : 0;
     }
@@ -473,8 +535,9 @@ final class ReadAhead {
         boolean admits(Chunk chunk, int index);
     }
 
-    /** Removes the events up to the first one that the gate refuses, and all else as {@link #take} does. */
+    /** Like {@link #take}, but ends before the first event that the gate refuses, and has no other limit. */
     Passed takeWhile(Gate gate, boolean stopsAtGap) {
+        // First count the events that the gate admits, and then remove that many.
         int admitted = 0;
         for (Item item : items) {
             if (item.gap != null && stopsAtGap) {
@@ -482,7 +545,6 @@ final class ReadAhead {
             }
             Slice run = item.events;
             for (int i = 0; run != null && i < run.count(); i++, admitted++) {
-                // First count the events that the gate admits, and then remove that many.
                 if (!gate.admits(run.chunk(), run.from() + i)) {
                     return take(admitted, Long.MAX_VALUE, stopsAtGap);
                 }
@@ -493,13 +555,20 @@ final class ReadAhead {
         return take(admitted + 1, Long.MAX_VALUE, stopsAtGap);
     }
 
-    /** Removes up to {@code eventsMax} events, the gaps before them, and all that doesn't match around them. */
+    /**
+     * Removes up to {@code eventsMax} events from the front, with the gaps and skipped items before and between them.
+     * Skipped items directly after the last event are removed too.
+     *
+     * @param bytesMax the take ends with the event that reaches this many bytes of JSON
+     * @param stopsAtGap true to end before the first gap
+     */
     Passed take(int eventsMax, long bytesMax, boolean stopsAtGap) {
         Passed passed = new Passed();
-        // The take is full once the buffer's counts have fallen to these values.
+        // The fields "events" and "bytes" fall with each removed event. The take is full once one of them has fallen to
+        // its value here: with 50 buffered events and an eventsMax of 20, at 30 events.
         int eventsEnd = events - eventsMax;
         long bytesEnd = bytes - bytesMax;
-        Position end = endOfTurn();
+        Position end = firstPostponedId();
         // In an ordered group, stop once the position has reached a postponed event.
         while (!items.isEmpty() && (passed.position == null || passed.position.isBefore(end))) {
             Item item = items.element();
@@ -526,7 +595,12 @@ final class ReadAhead {
         return passed;
     }
 
-    /** Removes the first events of an item, at least one, until a limit is reached. Puts the rest of the item back. */
+    /**
+     * Removes the first events of an item, at least one, until a limit is reached. Puts the rest of the item back.
+     *
+     * @param all the item's events
+     * @param bytesEnd the value of {@link #bytes} at which the take is full
+     */
     private void takeEvents(Item item, Slice all, int eventsMax, long bytesEnd, Passed passed) {
         Chunk chunk = all.chunk();
         int to = all.from();

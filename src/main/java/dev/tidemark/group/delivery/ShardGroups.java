@@ -42,8 +42,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Groups} for one shard. A stream's groups are loaded at their first use, and belong to one event
- * loop. If a change can't be stored, their state is dropped, and the next call loads it again. Any thread.
+ * Implements {@link Groups} for one shard. Any thread. A call takes these steps:
+ *
+ * <ol>
+ *   <li>It moves to the event loop that owns the groups of its stream.
+ *   <li>It counts as a use of the stream, which keeps the stream awake. If the stream's lifetime is over, the stream is
+ *       deleted first, and the call waits for that.
+ *   <li>At the first call, the stream's groups are loaded from their journal.
+ *   <li>{@link StreamGroups} runs the call, and the result returns to the caller's context.
+ * </ol>
+ *
+ * <p>A stream's groups are dropped from memory if a change can't be stored, if the stream or its journal is deleted, or
+ * if both are idle. The next call then loads them again, if they exist.
  */
 public final class ShardGroups implements Groups {
 
@@ -56,12 +66,12 @@ public final class ShardGroups implements Groups {
     private final Warnings warnings;
     private final PendingPreload preload;
 
-    /** Each entry is used only on the event loop of its stream. */
+    /** The groups that are loaded or being loaded, by stream. Only the stream's event loop changes its entry. */
     private final Map<StreamName, Future<StreamGroups>> loaded = new ConcurrentHashMap<>();
 
     /**
-     * The running checks of whether a stream's lifetime has ended. Calls for that stream wait for the result. Each
-     * entry is used only on the event loop of its stream.
+     * The running checks of whether a stream's lifetime has ended; see {@link #use}. Only the stream's event loop uses
+     * its entry.
      */
     private final Map<StreamName, Future<Void>> expiries = new ConcurrentHashMap<>();
 
@@ -70,7 +80,10 @@ public final class ShardGroups implements Groups {
 
     private volatile boolean stopped;
 
-    /** @param preloads the unfinished {@link PendingPreload}s of all shards of the process; this shard adds its own */
+    /**
+     * @param preloads a set that all shards of the process share. Through it, a call can have the groups of all shards
+     *     loaded, so that their pending events count for the process's cap; see {@link PendingPreload}
+     */
     public ShardGroups(
             GroupStore store,
             List<EventLoop> loops,
@@ -113,7 +126,9 @@ public final class ShardGroups implements Groups {
         }
     }
 
-    /** Drops the groups of idle streams from memory, unless they have pending events. The next call loads them again. */
+    /**
+     * Drops the groups of idle streams from memory, unless they have pending events. The next call loads them again.
+     */
     public void unloadIdle() {
         loaded.keySet().stream()
                 .filter(store::isIdle)
@@ -132,7 +147,8 @@ public final class ShardGroups implements Groups {
             if (groups.calls() == calls && store.isIdle(stream) && loaded.remove(stream, known)) {
                 groups.close(whyEnded(stream));
                 unloaded.add(stream, metrics);
-                // Check again, because a stream that woke meanwhile found no entry to remove.
+                // A stream that wakes removes its entry from "unloaded". If it woke just before the entry was added,
+                // that removal came too early, so check again.
                 if (!store.isIdle(stream)) {
                     unloaded.remove(stream);
                 }
@@ -162,6 +178,7 @@ public final class ShardGroups implements Groups {
         }
     }
 
+    /** Builds the error for calls whose groups were dropped, or whose stream is gone. */
     private Problem whyEnded(StreamName stream) {
         if (stopped) {
             return Problem.unavailable(Problem.Stored.UNKNOWN, "the server is stopping");
@@ -184,10 +201,10 @@ public final class ShardGroups implements Groups {
     }
 
     /**
-     * Fails a read-only call if the shard may have another owner. A new owner shuts the old one out of Redis, but that
-     * stops only writes, so such a call could show the state from before a take-over.
+     * Fails a read-only call if the shard may have another owner. After a take-over, Redis refuses the old owner's
+     * writes. A read-only call writes nothing, so it wouldn't notice, and would show an outdated state.
      */
-    private <T> Future<T> ofOwner(Future<T> view) {
+    private <T> Future<T> onlyIfOwner(Future<T> view) {
         return view.compose(shown -> {
             Problem doubt = store.doubtOfOwner();
             return doubt == null ? view : Future.failedFuture(doubt);
@@ -202,8 +219,8 @@ public final class ShardGroups implements Groups {
     }
 
     /**
-     * Records a use of the stream, which may first have to decide its expiry. All calls wait for the same decision, so
-     * that they keep their order.
+     * Records a use of the stream. If the stream's lifetime may be over, the use completes only once the stream is
+     * deleted or kept. Calls that come meanwhile wait for the same result, so that they don't overtake the first.
      */
     private Future<?> use(StreamName stream) {
         Future<Void> underWay = expiries.get(stream);
@@ -259,7 +276,7 @@ public final class ShardGroups implements Groups {
             loaded.remove(stream, load.future());
             load.future().result().close(why);
         };
-        // The load keeps consumers only up to twice the process's quota for them, whatever the journal has.
+        // The journal may have more consumers than this process has memory for. The load keeps at most twice the quota.
         store.openJournal(source.id())
                 .compose(log -> JournalLoad.read(
                                 log, ports.loop(), 2 * ports.memory().quota(MemoryUse.CONSUMERS))
@@ -288,7 +305,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<List<GroupInfo>> list(StreamName stream) {
-        return ofOwner(onLoop(stream, source -> all(source, StreamGroups::list)));
+        return onlyIfOwner(onLoop(stream, source -> all(source, StreamGroups::list)));
     }
 
     /** Like {@link #list}, for an overview of many streams. Doesn't wake the stream. */
@@ -317,12 +334,16 @@ public final class ShardGroups implements Groups {
                 : Future.succeededFuture(List.of());
     }
 
-    /** Runs a call that delivers up to {@code events} events. Their memory stays reserved until the caller has them. */
+    /**
+     * Runs a call that delivers up to {@code events} events. The call gets a memory lease for these events, which is
+     * released once the caller has them.
+     */
     private <T> Future<T> callWithLease(GroupId group, int events, BiFunction<StreamGroups, Lease, Future<T>> call) {
         Lease handed = portsOf(group.stream()).memory().lease(MemoryUse.TAKES);
         return handed.until(call(group, groups -> {
-            // The process's cap on pending events must also count groups that aren't loaded yet. After a wait for them,
-            // look the groups up again.
+            // The process's cap on pending events must also count groups that aren't loaded yet, so the call may have
+            // to wait for their load. This stream's groups may be dropped during that wait, so look them up again
+            // afterwards.
             Future<?> count = preload.before(events + groups.waitingMax(group));
             return count == null
                     ? call.apply(groups, handed)
@@ -352,7 +373,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<GroupInfo> show(GroupId group) {
-        return ofOwner(call(group, groups -> groups.show(group)));
+        return onlyIfOwner(call(group, groups -> groups.show(group)));
     }
 
     @Override
@@ -392,7 +413,7 @@ public final class ShardGroups implements Groups {
 
     @Override
     public Future<PendingPage> pending(GroupId group, PendingQuery query) {
-        return ofOwner(call(group, groups -> groups.pending(group, query)));
+        return onlyIfOwner(call(group, groups -> groups.pending(group, query)));
     }
 
     @Override

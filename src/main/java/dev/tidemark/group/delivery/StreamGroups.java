@@ -45,12 +45,19 @@ import org.slf4j.LoggerFactory;
 /**
  * The loaded groups of one stream. This class creates, changes and deletes them, and passes other calls to each group's
  * {@link Takes}, {@link PendingActions} and {@link GroupReporter}. One event loop.
+ *
+ * <p>A call changes the state in memory at once, and responds when the journal has stored the change. The creation,
+ * change, move or deletion of a group also waits until the journal is {@linkplain #archived archived}.
+ *
+ * <p>Some features write journal records that older servers can't read. Before the first such record, the journal is
+ * <i>marked</i> with the number of a newer {@link StoredFormat}, so that older servers refuse the data. Marking is
+ * asynchronous, so such a call checks the group again afterwards.
  */
 final class StreamGroups {
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamGroups.class);
 
-    /** Longest wait for the archive, and in a cluster for the tier. */
+    /** Longest wait until a change is in the archive, and in a cluster in the tier. */
     private static final long ARCHIVE_MS = 10_000;
 
     /** Heap of an entry in a list of groups, consumers or pending events, with its text in the response. */
@@ -66,14 +73,17 @@ final class StreamGroups {
     /** The helpers of each group that has had a call since the load, by the group's name. */
     private final Map<String, Parts> used = new LinkedHashMap<>();
 
-    /** Number of calls that have begun. {@link #underWay} counts those that haven't ended. */
+    /**
+     * Number of calls that have begun. {@link ShardGroups} compares two values of it to see that the groups are unused.
+     */
     private long calls;
 
+    /** Number of calls that haven't ended. */
     private final AtomicInteger underWay = new AtomicInteger();
 
     /**
-     * The marking of the journal with the format that the first postponement needs; null before that. Later calls of
-     * {@link #settle} wait for it, so that they keep their order.
+     * The marking of the journal before the first postponement since the load; null until then. Later calls of
+     * {@link #settle} wait for it, so that they don't overtake that postponement.
      */
     private @Nullable Future<Void> marking;
 
@@ -82,11 +92,12 @@ final class StreamGroups {
     StreamGroups(JournaledGroups journaled, JournalLog log) {
         this.journaled = journaled;
         this.log = log;
-        // Mark the format again, because the journal's stream record may have been restored from an older copy than its
-        // events.
+        // The journal is a stream, and its format is stored with that stream's settings. These may have been restored
+        // from an older copy than the journal's events, so mark the format again.
         var unused = log.markFormat(
                 journaled.groups().stream().mapToInt(Group::storedFormat).max().orElse(1));
         for (Group group : journaled.groups()) {
+            // A group warns of a mistyped path in order_key or due_at if it has seen no event with a value there.
             // Pending events with a key or due time show that the path is right, even if the next events lack it.
             group.hasSeenKey = group.keys == null
                     ? !group.scheduled.isEmpty()
@@ -126,8 +137,9 @@ final class StreamGroups {
                 && journaled.journal.stored().succeeded()
                 && journaled.groups().stream()
                         .allMatch(group ->
-                                // A group with a delay stays loaded, because a saved status can't show when its next
-                                // event becomes overdue.
+                                // Metrics use the last status of an unloaded group. That status can't show when the
+                                // group's delay ends for the next event, so such a group stays loaded. So does one with
+                                // a warning about due times, which isn't stored.
                                 group.trackedCount() == 0
                                         && group.settings.delayMs() == 0
                                         && !group.suspiciousTimes.isWarning(journaled.ports.nowMs()));
@@ -173,17 +185,22 @@ final class StreamGroups {
         return listing(journaled.groups().size(), () -> list(/* quiet= */ true));
     }
 
-    /** @param quiet true for metrics, which must not wake the stream */
+    /**
+     * Builds the status of all groups, without reserving memory for the list.
+     *
+     * @param quiet true for metrics and overviews, which must not wake an idle stream
+     */
     Future<List<GroupInfo>> list(boolean quiet) {
         Map<Position, Future<GroupReporter.Ahead>> reads = new HashMap<>();
-        // Groups at the same position share a read. Each read waits for the one that was queued LIST_READS before it.
+        // A group's status needs a read of its next event. Groups at the same position share that read. "turns" has the
+        // last LIST_READS reads, and each new read starts when the oldest of them has ended.
         List<Future<?>> turns = new ArrayList<>(Collections.nCopies(LIST_READS, Future.succeededFuture()));
         List<Future<GroupInfo>> all = new ArrayList<>();
         for (Group group : List.copyOf(journaled.groups())) {
             Parts parts = parts(group);
-            Future<GroupReporter.Ahead> ahead = reads.computeIfAbsent(parts.takes.skippedThrough(), checked -> {
+            Future<GroupReporter.Ahead> ahead = reads.computeIfAbsent(parts.takes.skippedThrough(), skippedThrough -> {
                 Future<GroupReporter.Ahead> read =
-                        turns.remove(0).compose(turn -> parts.reporter.ahead(checked, quiet));
+                        turns.remove(0).compose(turn -> parts.reporter.ahead(skippedThrough, quiet));
                 turns.add(read);
                 return read;
             });
@@ -206,6 +223,7 @@ final class StreamGroups {
                         () -> parts.reporter.info(parts.takes.skippedThrough(), /* withConsumers= */ true)));
     }
 
+    /** Creates a group, or treats an existing one as {@code existing} says. */
     Future<Groups.Put> put(GroupId id, Start start, Map<String, @Nullable Object> settings, Groups.Existing existing) {
         if (journaled.find(id.name()) != null) {
             return with(id, parts -> change(parts, settings, existing, parts.group.settings.storedFormat()))
@@ -214,6 +232,7 @@ final class StreamGroups {
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         wanted.checkWhole();
+        // Another call may create the group while the start is looked up and the journal is marked. Then start again.
         return Starts.find(journaled.source, start)
                 .compose(found -> log.markFormat(wanted.storedFormat()).map(found))
                 .compose(found -> journaled.find(id.name()) == null
@@ -240,7 +259,7 @@ final class StreamGroups {
     /**
      * Changes the settings of an existing group.
      *
-     * @param marked a format with which the journal is known to be marked
+     * @param marked the stored format with which the journal is known to be marked already
      */
     private Future<Void> change(
             Parts parts, Map<String, @Nullable Object> changes, Groups.Existing existing, int marked) {
@@ -301,7 +320,7 @@ final class StreamGroups {
         return with(
                         id,
                         known -> Starts.find(journaled.source, start)
-                                .compose(found -> passLosses(known).map(found)))
+                                .compose(found -> countLostPending(known).map(found)))
                 .compose(found -> with(id, parts -> {
                     move(parts, found.set(), found.known());
                     journaled.ports.warnings().clear(id);
@@ -309,8 +328,11 @@ final class StreamGroups {
                 }));
     }
 
-    /** Counts lost pending events as missed, so that a move also ends a stop that they have caused. */
-    private Future<Void> passLosses(Parts parts) {
+    /**
+     * Finds the pending events that the stream has lost, and counts them as missed. With {@code on_gap: stop}, such an
+     * event stops the group, and a move is the operator's way to go on.
+     */
+    private Future<Void> countLostPending(Parts parts) {
         if (!parts.group.settings.stopsAtGap() || parts.group.pending.isEmpty()) {
             return Future.succeededFuture();
         }
@@ -329,7 +351,10 @@ final class StreamGroups {
         parts.takes.moved();
     }
 
-    /** Returns a result once the changes so far would survive a loss of Redis. */
+    /**
+     * Returns a result once the changes so far are in the journal's archive, and so would survive a loss of Redis.
+     * Fails after {@link #ARCHIVE_MS}, although the changes stay in effect.
+     */
     private <T> Future<T> archived(Future<T> result) {
         Promise<Void> archived = Promise.promise();
         Problem late = Problem.unavailable(
@@ -384,7 +409,10 @@ final class StreamGroups {
                 .compose(forced -> with(id, parts -> journaled.afterStored(parts.actions.release(release, forced))));
     }
 
-    /** Finds the events that a forced release adds to the pending ones. */
+    /**
+     * Finds the events that a release with {@code FORCE} makes pending: the listed ones that the stream has, and that
+     * the group doesn't track. The stream's finish is never pending.
+     */
     private Future<Set<Position>> forced(Group group, Release release) {
         List<Position> ids = release.ids().stream()
                 .filter(id -> release.forces() && !group.tracks(id) && !id.equals(journaled.source.finish()))
@@ -398,6 +426,7 @@ final class StreamGroups {
             if (claim.kind() == Claim.Kind.FORCED) {
                 parts.actions.refuseWithKeys("FORCE");
             }
+            // A claim may also raise the group's position, as LASTID does in Redis's XCLAIM.
             Position position = claim.position();
             if (position != null && position.isAfter(parts.group.position)) {
                 // The ordinal at that position is unknown (-1), and no gaps are known there.

@@ -27,16 +27,28 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the takes of one group in the order of their arrival. Events are read first, one read at a time. Then a take
- * is decided and recorded in one step, from the state of that moment. One event loop.
+ * Serves the takes of one group in the order of their arrival. One event loop.
  *
- * <p>A take gets events from two places. <i>Due</i> events are pending already, such as those whose consumer timed out;
- * they are <i>fetched</i> by id. <i>New</i> events lie after the group's position, and come page by page through the
- * {@link ReadAhead}. In a group with {@code order_key} or {@code due_at}, a {@link Search} first makes new events
- * pending, so takes get only due ones. A take has <i>news</i> if there is an event or a gap to respond with.
+ * <p>A take gets events from two places. <i>Due</i> events are pending already, such as those whose consumer timed out.
+ * The group has only their ids, so their payloads are <i>fetched</i> from the stream. <i>New</i> events lie after the
+ * group's position, and come page by page through the {@link ReadAhead}. A take has <i>news</i> if there is an event or
+ * a gap to respond with.
  *
- * <p>{@link #serve(QueuedTake)} makes the decision. Whenever it lacks data, it starts a read, and runs again from the top
- * after that read.
+ * <p>The usual sequence:
+ *
+ * <ol>
+ *   <li>{@link #take} puts the take into a queue.
+ *   <li>{@link #serve(QueuedTake)} asks the group's state for an {@link Offer}: the due events that the take may get,
+ *       and the number of new events that may follow them.
+ *   <li>If payloads or pages are missing, that method starts a read. Only one read runs at a time. The group may change
+ *       meanwhile, so step 2 is repeated after each read.
+ *   <li>If the take has news, its deliveries are recorded in one step. The response is sent once they are stored.
+ *   <li>Otherwise the take gets an empty response, or waits in the queue. An append, another call to the group, or a
+ *       timer then leads to step 2 again.
+ * </ol>
+ *
+ * <p>In a group with {@code order_key} or {@code due_at}, a new event may have to wait for its key or its time. There,
+ * a {@link Search} first makes new events pending, and takes get only due ones.
  */
 final class Takes {
 
@@ -64,9 +76,10 @@ final class Takes {
 
         final Promise<Taken> response = Promise.promise();
 
-        /** The values of {@link Takes#endCheck} and {@link Takes#reads} when the take came. */
+        /** The number of the end check that this take's arrival has requested; see {@link Takes#latestEndCheck}. */
         final long endCheck;
 
+        /** The value of {@link Takes#reads} when the take came, from which its pages are counted. */
         final long reads;
 
         /** True once the take's timer has fired, so that it must respond with what there is. */
@@ -75,7 +88,7 @@ final class Takes {
         /** True once a fetch of due events was tried for this take. */
         boolean hasFetched;
 
-        /** True once this take has run its one obligatory step of {@link ErasedJobs}. */
+        /** True once this take has checked a batch of scheduled events for erasures, with {@link ErasedJobs}. */
         boolean hasSoughtErased;
 
         Runnable cancelTimer = () -> {};
@@ -116,10 +129,12 @@ final class Takes {
     private final Map<Long, QueuedTake> queued = new LinkedHashMap<>();
 
     /**
-     * A counter that rises whenever the stream may have grown, as after a new take or an append. The read-ahead records
-     * the value for which it last read to the stream's end. A lower value there means that it must read again.
+     * The number of the latest <i>end check</i>, a request to read up to the stream's present end. The number rises
+     * whenever the stream may have grown: with each new take, and with an append while takes wait. It also rises to
+     * retry a failed read. If {@link ReadAhead#endCheckDone} is below a take's number, the buffer may lack events that
+     * the stream had when that take arrived.
      */
-    private long endCheck;
+    private long latestEndCheck;
 
     /** Number of reads that were started. */
     private long reads;
@@ -146,27 +161,32 @@ final class Takes {
 
     private final ClientMemory memory;
 
-    /** Gaps for the next response: lost pending events, gaps that a search has passed, and those of withdrawn takes. */
+    /**
+     * Gaps for the next response. They stand for lost pending events, or a {@link Search} has passed them, or they were
+     * in the response to a take that was then withdrawn.
+     */
     private final List<Gap> unreportedGaps = new ArrayList<>();
 
     private final DeliveredGaps reportedGaps = new DeliveredGaps();
 
-    /** The failure of the last read. It applies, without a retry, until {@link #endCheck} rises above {@code failedEndCheck}. */
+    /**
+     * The failure of the last read; null if that read succeeded. Takes get this failure without another read, until
+     * {@link #latestEndCheck} rises above {@link #failedEndCheck}.
+     */
     private @Nullable Throwable failure;
 
+    /** The number of the latest end check for which {@link #failure} is the result. */
     private long failedEndCheck;
     /** The stream's count of erasures when the buffered pages were read. A new erasure drops these pages. */
     private long erasures;
 
-    /**
-     * Time of the last write by {@link #storeFilterPosition}. This and the next two times are monotonic milliseconds.
-     */
+    /** Time of the last write by {@link #storeFilterPosition}, monotonic milliseconds. */
     private long positionStoredMs;
 
-    /** Time at which takes were last served. */
+    /** Time at which takes were last served, monotonic milliseconds. */
     private long usedMs;
 
-    /** Time for which the group's timer is set; {@link Long#MAX_VALUE} if it isn't set. */
+    /** Time for which the group's timer is set, monotonic milliseconds; {@link Long#MAX_VALUE} if it isn't set. */
     private long alarmMs = Long.MAX_VALUE;
 
     private Runnable cancelAlarm = () -> {};
@@ -217,7 +237,7 @@ final class Takes {
         }
         // Let the next append wake the group again; see advanced().
         isWakePosted.set(false);
-        QueuedTake next = new QueuedTake(take.withoutAck(), handed, ++endCheck, reads);
+        QueuedTake next = new QueuedTake(take.withoutAck(), handed, ++latestEndCheck, reads);
         queued.put(take.ticket(), next);
         serve();
         // The take is still in the queue, so it needs memory and a timer. A take without a wait gets a timer too, which
@@ -260,16 +280,19 @@ final class Takes {
         }
     }
 
-    /** The position up to which there is nothing to deliver. */
+    /** The group's position, or the end of the buffered events after it that the group will skip anyway. */
     Position skippedThrough() {
         Position skippable = readAhead == null ? null : readAhead.skippable();
         return skippable == null ? group.position : skippable;
     }
 
-    /** Drops the read-ahead, because the position, the delay or the pause has changed. */
+    /**
+     * Drops the buffered events, after a change of the group's position, or of its settings {@code delay} or
+     * {@code paused}.
+     */
     void moved() {
         dropPages();
-        endCheck++;
+        latestEndCheck++;
     }
 
     void close(Problem why) {
@@ -288,7 +311,7 @@ final class Takes {
     }
 
     /** Sets the memory lease to the heap of all buffered events. */
-    private void countPages() {
+    private void updateBufferLease() {
         bufferLease.hold((readAhead == null ? 0 : readAhead.keptBytes())
                 + eventCache.detach()
                 + (fetched.isEmpty() ? 0 : Pinned.bytes(List.copyOf(fetched.values()))));
@@ -298,8 +321,8 @@ final class Takes {
      * Lets other requests reclaim the memory of the buffered pages. The pages stay during a read, so that its take can
      * finish.
      */
-    private void offerPages() {
-        countPages();
+    private void makePagesReclaimable() {
+        updateBufferLease();
         if (!reading) {
             bufferLease.offer(() -> loop.post(() -> {
                 if (!reading) {
@@ -319,15 +342,15 @@ final class Takes {
     }
 
     /**
-     * Called on any thread when the stream may have new events. Without takes, {@link #isWakePosted} stays set until the next
-     * one.
+     * Called on any thread when the stream may have new events. If no take waits, {@link #isWakePosted} stays set until
+     * the next take arrives, so further appends post no tasks.
      */
     private void advanced() {
         if (!isWakePosted.get() && isWakePosted.compareAndSet(false, true)) {
             loop.post(() -> {
                 if (!queued.isEmpty()) {
                     isWakePosted.set(false);
-                    endCheck++;
+                    latestEndCheck++;
                     serve();
                 }
             });
@@ -359,7 +382,7 @@ final class Takes {
                 all.remove();
             }
         }
-        offerPages();
+        makePagesReclaimable();
         setAlarm();
         reporter.watch(skippedThrough());
     }
@@ -379,9 +402,10 @@ final class Takes {
             return Outcome.ANSWERED;
         }
         // If the last read has failed and no retry is due, start no read. Serve from memory, or report that failure.
-        Throwable unreachable = failedEndCheck == endCheck ? failure : null;
-        // An erased scheduled event must not hold up others. Each take checks one batch, so that even a busy group gets
-        // through them.
+        Throwable unreachable = failedEndCheck == latestEndCheck ? failure : null;
+        // A scheduled event may have been erased, and other events shouldn't wait for its due time then. Each take
+        // checks one batch of scheduled events, so that the check advances even if the group always has something to
+        // deliver.
         if (unreachable == null && !next.hasSoughtErased && erased.hasWork()) {
             next.hasSoughtErased = true;
             return read(take, erased::step);
@@ -391,7 +415,8 @@ final class Takes {
             group.isReadAheadOutdated = false;
             readAhead = null;
         }
-        // Find out what the take could get now. A search passes buffered events, and reports if it wants another page.
+        // Find out what the take could get now. First admit the buffered events whose delay is over. A search then
+        // makes buffered events pending, and reports if it needs another page.
         ReadAhead ahead = readAhead == null ? new ReadAhead(journaled.source, group) : readAhead;
         readAhead = ahead;
         ahead.admitDue(journaled.ports.clock().wallMs());
@@ -406,8 +431,8 @@ final class Takes {
         }
         // New events fill the rest of the take. A take with max 0 only asks if there is something, so it looks for one.
         int room = Math.min(offer.room(), Math.max(1, take.max()) - offer.due().size());
-        // With a search, buffered events are no news until they are due. A gap is news for a take with max 0, whose
-        // search passes no gaps.
+        // With a search, only due events are news, and buffered ones aren't. The search usually moves gaps to
+        // unreportedGaps. For a take with max 0 it leaves them in the buffer, so look for a gap there.
         boolean bufferHasNews = search == null ? ahead.hasNews() : take.max() == 0 && ahead.gapAhead() != null;
         boolean hasNews = !offer.due().isEmpty() || !unreportedGaps.isEmpty() || (room > 0 && bufferHasNews);
         // Read another page of new events, if the take can use it.
@@ -416,8 +441,8 @@ final class Takes {
                 && unreachable == null
                 && needsPage(next, ahead, room, hasNews)) {
             storeFilterPosition(next, ahead, STORE_POSITION_MS);
-            long asked = endCheck;
-            return read(take, page -> ahead.read(asked));
+            long endCheckAtStart = latestEndCheck;
+            return read(take, page -> ahead.read(endCheckAtStart));
         }
         // With on_gap: stop, a gap fails the take, but only after everything before the gap was delivered.
         Gap stop = group.settings.stopsAtGap() && offer.due().isEmpty() && unreportedGaps.isEmpty()
@@ -434,11 +459,13 @@ final class Takes {
                 && erased.hasWork()) {
             return read(take, erased::step);
         }
-        // Wait, or respond without events. Store the position at once if the take ends now, or if the stream has a
-        // finish, which the group may just have reached. A failed read matters only if there was room for new events.
+        // Wait, or respond without events. The filter may have rejected events, so store the position after them. Do
+        // that without the usual interval if the take ends now. Likewise if the stream has a finish, because the group
+        // counts as finished only once its position has passed that event.
         if (!hasNews) {
             storeFilterPosition(
                     next, ahead, next.hasTimeLeft() && journaled.source.finish() == null ? STORE_POSITION_MS : 0);
+            // A failed read matters only if there was room for new events.
             return waitOrRespondEmpty(next, room > 0 ? unreachable : null);
         }
         // Deliver. New events follow only if all due ones fit, so that they overtake none.
@@ -458,8 +485,11 @@ final class Takes {
     }
 
     /**
-     * True if due events must be read from the stream first. The first due event is always needed. With keys or due
-     * times, any of them may lack a cached copy, so each take tries once to read them all.
+     * True if due events must be read from the stream first. Usually the payload of the first one is enough to respond.
+     * With a search, {@link #eventCache} may have the first payload and lack later ones, which would make the response
+     * short. So each take then tries once to read them all.
+     *
+     * @param unreachable the failure of the last read, if that still applies
      */
     private boolean needsFetch(QueuedTake next, Offer offer, @Nullable Throwable unreachable) {
         int needed = search == null || next.hasFetched || unreachable != null ? 1 : Integer.MAX_VALUE;
@@ -484,17 +514,20 @@ final class Takes {
         }
         long pages = reads - next.reads;
         boolean filters = group.settings.filter() != null;
-        // Cut a long search short: after SEARCH_PAGES if the take has something, and else, with a filter, once its time
-        // is over and it has read at least one page.
+        // A filter or a search may read many pages for few events. A take with news stops after SEARCH_PAGES. A take
+        // without news stops only if the group has a filter, the take's time is over, and a page was read for it.
         if (hasNews ? (filters || search != null) && pages >= SEARCH_PAGES : filters && next.overdue && pages > 0) {
             return false;
         }
-        // Read to the end that the stream had at the take's arrival. A take that waits with nothing must also see the
-        // appends since then.
-        return ahead.endCheckDone < (hasNews || !next.hasTimeLeft() ? next.endCheck : endCheck);
+        // Read to the end that the stream had at the take's arrival. A take that waits without news must also see the
+        // appends since then, so it needs the latest end check.
+        return ahead.endCheckDone < (hasNews || !next.hasTimeLeft() ? next.endCheck : latestEndCheck);
     }
 
-    /** Stores the position that a filter has reached without a match, unless it was stored within {@code pauseMs}. */
+    /**
+     * Moves the group's position past the buffered events that its filter has rejected, so that they aren't read again
+     * after a restart. Does nothing if the last such move was less than {@code pauseMs} ago.
+     */
     private void storeFilterPosition(QueuedTake next, ReadAhead ahead, long pauseMs) {
         if (ahead.skippable() != null && usedMs - positionStoredMs >= pauseMs) {
             positionStoredMs = usedMs;
@@ -509,14 +542,15 @@ final class Takes {
      * @param unreachable the failure of a read that the take needed; null if there was none
      */
     private Outcome waitOrRespondEmpty(QueuedTake next, @Nullable Throwable unreachable) {
+        // Warn if the group has no room for more pending or dead events.
         String full = BlockageWarnings.fullness(journaled, group);
         if (!full.isEmpty()) {
             journaled.ports.warnings().renew(journaled.id(group), full);
         }
         boolean isTemporary =
                 unreachable instanceof Problem problem && problem.kind().retryable();
-        // Keep waiting, unless the failure is permanent, or the group is done with a finished stream and the client can
-        // be told so.
+        // Keep waiting, unless the failure is permanent, or the group is done with a finished stream. A take with
+        // waitsOn waits even at the finish, because its client's protocol can't report a finish.
         if (next.hasTimeLeft()
                 && (unreachable == null || isTemporary)
                 && (next.take.waitsOn() || !group.hasFinished(journaled.source))) {
@@ -577,6 +611,11 @@ final class Takes {
                 group, actions, next.take, journaled.ports.clock().wallMs());
     }
 
+    /**
+     * Sends the response, once the changes so far are stored.
+     *
+     * @param more true if a response without events should say that the next take may get some at once
+     */
     private void respond(QueuedTake next, TakeResponseBuilder builder, boolean more) {
         next.cancelTimer.run();
         Taken taken = builder.build(journaled.source, more);
@@ -634,16 +673,17 @@ final class Takes {
      * that a long search doesn't block the event loop.
      */
     private Outcome read(Take take, Function<Lease, Future<Void>> read) {
-        long asked = endCheck;
+        long endCheckAtStart = latestEndCheck;
         reads++;
-        countPages();
-        // A prefetching take, from a socket, waits for memory without a time limit, as a subscription does.
+        updateBufferLease();
+        // A consumer on a WebSocket prefetches events (AHEAD). Its take waits for memory without a time limit, as a
+        // subscription does.
         Future<Void> finished = journaled
                 .withPage(bufferLease.bytes(), take.mode() == Take.Mode.AHEAD, read)
                 .andThen(done -> {
-                    countPages();
+                    updateBufferLease();
                     failure = done.cause();
-                    failedEndCheck = asked;
+                    failedEndCheck = endCheckAtStart;
                 });
         if (finished.isComplete() && mayContinueInline) {
             mayContinueInline = false;
@@ -653,9 +693,9 @@ final class Takes {
         finished.onComplete(done -> loop.postSlice(() -> {
             reading = false;
             // Takes that came during a failed read share its failure.
-            failedEndCheck = done.failed() ? endCheck : failedEndCheck;
+            failedEndCheck = done.failed() ? latestEndCheck : failedEndCheck;
             serve();
-            offerPages();
+            makePagesReclaimable();
         }));
         return Outcome.READING;
     }
@@ -708,8 +748,8 @@ final class Takes {
             releaseStream();
             return;
         }
-        // Raising the counter makes the last failure outdated, so the read is tried again.
-        endCheck += failure == null ? 0 : 1;
+        // A new end check makes the last failure outdated, so the read is tried again.
+        latestEndCheck += failure == null ? 0 : 1;
         serve();
         setAlarm();
     }

@@ -14,8 +14,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the events that wait for their key, or that a search has just found due. Without it, {@link Fetch} would
- * start a read for nearly each of them. One event loop.
+ * Keeps the payloads of pending events that a {@link Search} has passed, until their delivery. Such an event waits for
+ * its order key, or was just found to be due. Without this cache, {@link Fetch} would start a read for nearly each of
+ * them. One event loop.
+ *
+ * <ol>
+ *   <li>{@link #add} keeps a reference into the page that the event was read from. Most events are delivered at once,
+ *       and so are never copied.
+ *   <li>Such a reference keeps its whole page on the heap. So after serving takes, {@link #detach} copies the remaining
+ *       events into compact chunks, or drops them if there is no room.
+ *   <li>{@link #remove} takes an event out. A copy shares its chunk with other copies, so its memory isn't free yet.
+ *       {@link #detach} copies the rest again once more than half of the bytes are removed ones.
+ * </ol>
  */
 final class WaitingEventCache {
     private static final long GROUP_BYTES_MAX = 4 << 20;
@@ -36,15 +46,13 @@ final class WaitingEventCache {
 
     private final NavigableMap<Position, Slice> copies = new TreeMap<>();
 
-    /** Heap of the copies, including the removed ones that may still share a chunk with them. */
+    /** Heap of the chunks with the copies. It doesn't fall when a copy is removed. */
     private long bytes;
 
-    /**
-     * Bytes of JSON of the copies. {@link #removedBytes} counts removed copies, which may still share a chunk with
-     * them.
-     */
+    /** Bytes of JSON of the events in {@link #copies}. */
     private long liveBytes;
 
+    /** Bytes of JSON of the copies that were removed, but may still lie in those chunks. */
     private long removedBytes;
 
     WaitingEventCache(Group group, ClientMemory memory) {

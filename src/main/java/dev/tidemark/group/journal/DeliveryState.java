@@ -7,6 +7,7 @@ import dev.tidemark.group.State;
  * The stored state of a pending or dead event. The events of one take share one instance.
  *
  * @param consumer the consumer that received the event last
+ * @param deliveries number of deliveries that count for {@code max_deliveries}
  * @param givenMs time of that delivery, Unix milliseconds
  * @param dueMs end of a delay, Unix milliseconds; 0 in other states
  * @param ticket the take's ticket, while the event is held; otherwise 0
@@ -32,6 +33,9 @@ public record DeliveryState(
         return new DeliveryState(consumer, State.HELD, deliveries, givenMs, 0, ticket, "", "");
     }
 
+    /**
+     * Returns the state after a delivery at {@code atMs}, by the take with the ticket {@code ofTake}; 0 for no take.
+     */
     public DeliveryState heldBy(String holder, long count, long atMs, long ofTake) {
         return new DeliveryState(holder, State.HELD, count, atMs, 0, ofTake, "", failure);
     }
@@ -40,6 +44,7 @@ public record DeliveryState(
         return new DeliveryState(consumer, state, deliveries, givenMs, dueMs, ticket, reason, why);
     }
 
+    /** Returns this state without a consumer. */
     public DeliveryState ofNobody() {
         return new DeliveryState(Release.NOBODY, state, deliveries, givenMs, dueMs, ticket, reason, failure);
     }

@@ -16,9 +16,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the changes of a stream's groups, and snapshots of their state. One append runs at a time, so changes that
- * come meanwhile share the next append and its fsync. Each append names the end that it expects, so a writer with an
- * outdated state stores nothing. After a failure, this object refuses all writes. One event loop.
+ * Writes the changes of a stream's groups, and snapshots of their state. One event loop.
+ *
+ * <ol>
+ *   <li>{@link #add} collects changes, and callers wait for them with {@link #stored}.
+ *   <li>A <i>round</i> writes all changes that were collected before it began, in one append or several. Only one
+ *       append runs at a time, so changes that come meanwhile share the next round.
+ *   <li>From time to time, a round ends with a <i>snapshot</i>, the whole state. Its records are called <i>parts</i>. A
+ *       load reads only the newest snapshot and the records after it.
+ *   <li>Once a snapshot is in archive and tier, the records before the previous snapshot are pruned.
+ * </ol>
+ *
+ * <p>Each append names the id at which it expects the journal to end. If another owner has written meanwhile, the
+ * append fails, so a writer with an outdated state stores nothing. After any failed append, the caller closes this
+ * object, which then refuses all writes.
  */
 public final class Journal {
 
@@ -34,6 +45,7 @@ public final class Journal {
      */
     private static final long SNAPSHOT_MS = 3_600_000;
 
+    /** An append ends with the record that reaches this size. */
     private static final int APPEND_BYTES = 512 << 10;
 
     /**
@@ -47,8 +59,7 @@ public final class Journal {
     /**
      * A caller that waits until its changes are stored.
      *
-     * @param round number of the round with these changes; a round writes all changes that were collected before it
-     *     began
+     * @param round number of the round that writes the last of these changes
      */
     private record Waiter(long round, Promise<Void> stored) {}
 
@@ -59,7 +70,7 @@ public final class Journal {
     private final Consumer<Problem> failed;
 
     /** The changes that wait for the next round. */
-    private final RecordPacker fresh = new RecordPacker();
+    private final RecordPacker collected = new RecordPacker();
 
     /** The records of the current round that aren't sent yet. */
     private final Deque<JournalRecord> unsent = new ArrayDeque<>();
@@ -72,12 +83,15 @@ public final class Journal {
     /** True from a change until everything is stored: a call of {@link #write} is queued, or an append is running. */
     private boolean writing;
 
+    /** True if {@link #snapshot} was called, and the next round must write one. */
     private boolean snapshotWanted;
+
     private @Nullable Problem failure;
 
     /** The id of the journal's last record, which the next append expects. */
     private Position end;
 
+    /** The newest snapshot that is stored completely; null if there is none. */
     private @Nullable Snapshot newest;
 
     /** Size of the records after the newest snapshot. */
@@ -89,10 +103,10 @@ public final class Journal {
     private long partsBytes;
 
     /**
-     * The snapshot that pruning waits for. Once archive and tier have it, the records before the previous snapshot are
-     * pruned.
+     * The snapshot that pruning waits for; null if there is nothing to prune. It stays here until archive and tier have
+     * it, even if newer snapshots are written meanwhile.
      */
-    private @Nullable Snapshot awaited;
+    private @Nullable Snapshot pruneAfter;
 
     /**
      * Continues a loaded journal.
@@ -114,14 +128,14 @@ public final class Journal {
         this.failed = failed;
         end = found.end();
         newest = found.snapshot();
-        awaited = newest;
+        pruneAfter = newest;
         bytesSince = found.bytesSince();
         prune();
         if (newest != null) {
-            // Declare that this snapshot must stay readable. If the next owner may be unable to read it, write a new
-            // one.
-            log.pinSnapshot(newest.first).onSuccess(held -> {
-                if (!held) {
+            // In a cluster, an interim owner loads the groups from Redis alone. So keep the records from this snapshot
+            // on in Redis. If they are trimmed already, write a new snapshot.
+            log.pinSnapshot(newest.first).onSuccess(pinned -> {
+                if (!pinned) {
                     snapshot();
                 }
             });
@@ -130,7 +144,7 @@ public final class Journal {
 
     /** Queues a change that was already applied in memory. */
     public void add(String group, Change change) {
-        fresh.add(group, change);
+        collected.add(group, change);
         writeSoon();
     }
 
@@ -147,7 +161,7 @@ public final class Journal {
         }
         Promise<Void> stored = Promise.promise();
         // Changes that are still collected go into the next round. Otherwise the running round has the last change.
-        waiters.add(new Waiter(hasFresh() ? round + 1 : round, stored));
+        waiters.add(new Waiter(needsNextRound() ? round + 1 : round, stored));
         return stored.future();
     }
 
@@ -166,8 +180,8 @@ public final class Journal {
         }
     }
 
-    private boolean hasFresh() {
-        return snapshotWanted || !fresh.isEmpty();
+    private boolean needsNextRound() {
+        return snapshotWanted || !collected.isEmpty();
     }
 
     private void writeSoon() {
@@ -195,12 +209,13 @@ public final class Journal {
     }
 
     /**
-     * Queues the collected changes, and a snapshot if one is due. The first snapshot and a requested one replace the
-     * changes, because no stored state exists that these could build on.
+     * Queues the collected changes, and a snapshot if one is due. Two kinds of snapshot are written without the
+     * changes, whose effect they include: the journal's first one, and one that {@link #snapshot} has requested. In
+     * both cases the journal has no valid state to which a replay could apply the changes.
      */
     private void beginRound() {
         round++;
-        List<JournalRecord> changes = fresh.take();
+        List<JournalRecord> changes = collected.take();
         Snapshot last = newest;
         long nowMs = ports.clock().wallMs();
         boolean replaces = snapshotWanted || last == null;
@@ -218,7 +233,11 @@ public final class Journal {
         }
     }
 
-    /** Builds the records of a snapshot. Even a state without groups gets one, so that a load finds a snapshot. */
+    /**
+     * Builds the records of a snapshot. Even a state without groups gets one record, so that a load finds a snapshot.
+     *
+     * @param previous id of the first part of the previous snapshot; zero if there is none
+     */
     private List<JournalRecord> parts(long nowMs, Position previous) {
         RecordPacker packer = new RecordPacker();
         state.accept(packer);
@@ -239,7 +258,7 @@ public final class Journal {
         prune();
         // A round may take several appends. Its callers get their response only after the last.
         long through = unsent.isEmpty() ? round : round - 1;
-        writing = !unsent.isEmpty() || hasFresh();
+        writing = !unsent.isEmpty() || needsNextRound();
         if (writing) {
             ports.loop().post(this::write);
         }
@@ -258,7 +277,8 @@ public final class Journal {
         partsBytes = part.index() == 0 ? bytes : partsBytes + bytes;
         if (part.isLast()) {
             newest = new Snapshot(partsFrom, end, part, partsBytes);
-            awaited = awaited == null ? newest : awaited;
+            pruneAfter = pruneAfter == null ? newest : pruneAfter;
+            // Redis now needs to keep the records only from this snapshot on.
             var unused = log.pinSnapshot(partsFrom);
             bytesSince = 0;
         }
@@ -269,12 +289,12 @@ public final class Journal {
      * with everything after it, so that a load can fall back on it.
      */
     private void prune() {
-        Snapshot kept = awaited;
+        Snapshot kept = pruneAfter;
         if (kept != null && !kept.last.isAfter(log.durableThrough())) {
             // part.previous() is the id at which the previous snapshot begins. The second previous() gives the position
             // just before that id, up to which the records go.
             log.prune(kept.part.previous().previous());
-            awaited = kept.equals(newest) ? null : newest;
+            pruneAfter = kept.equals(newest) ? null : newest;
         }
     }
 

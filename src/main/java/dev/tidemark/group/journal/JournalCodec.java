@@ -39,6 +39,10 @@ import org.jspecify.annotations.Nullable;
  *  keys       only with order_key (format 7): Base64 of 8 bytes for each id. Empty before times without keys
  *  times      only for events that were scheduled (format 10): their due times, written like keys
  * </pre>
+ *
+ * <p>Each array in {@code changes} is one {@link Change}. Three have another name there: {@code place} is
+ * {@code SetPosition}, {@code know} is {@code SetKnownGaps}, and {@code hold} is {@code SetState}, for any state. The
+ * formats are those of {@link dev.tidemark.event.StoredFormat}.
  */
 public final class JournalCodec {
 

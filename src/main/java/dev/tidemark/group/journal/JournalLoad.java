@@ -56,9 +56,10 @@ public final class JournalLoad {
 
     private long laterBytes;
 
-    /** True if records may be lost. {@link #damaged} is true if the cause is something other than a loss in Redis. */
+    /** True if records may be lost. */
     private boolean lacking;
 
+    /** True if a record is unreadable, or is missing for another reason than a loss in Redis. */
     private boolean damaged;
 
     /** The parts read so far of the current snapshot. The next fields have the id of its last part, and their size. */
@@ -67,6 +68,7 @@ public final class JournalLoad {
     private Position partsEnd = Position.ZERO;
     private long partsBytes;
 
+    /** The heap that further consumers may take; see {@link #withFittingConsumers}. */
     private long consumerBytesLeft;
 
     private JournalLoad(Position end, EventLoop loop, long consumerBytesMax) {
@@ -75,7 +77,11 @@ public final class JournalLoad {
         this.loop = loop;
     }
 
-    /** Loads a journal. Fails as damaged if no snapshot can be read. */
+    /**
+     * Loads a journal. Fails as damaged if no snapshot can be read.
+     *
+     * @param consumerBytesMax the heap that the loaded consumers may take; older ones are left out
+     */
     public static Future<Found> read(JournalLog log, EventLoop loop, long consumerBytesMax) {
         return log.end()
                 .compose(end -> log.newestFirst().compose(scan -> {
@@ -117,8 +123,9 @@ public final class JournalLoad {
         if (!page.end()) {
             loop.postSlice(() -> next(scan));
         } else if (damaged || (!later.isEmpty() && !lacking)) {
-            // The journal's beginning is reached without a complete snapshot. That is damage, unless a loss in Redis
-            // explains it. Changes without any gap aren't explained, because every journal begins with a snapshot.
+            // The journal's beginning is reached without a complete snapshot, although every journal begins with one.
+            // Only a loss in Redis can explain that, and such a loss shows as a gap. So changes without a gap mean
+            // damage.
             found.fail(
                     new Problem(Problem.Kind.DAMAGED, "their journal is damaged, and none of its snapshots is whole"));
         } else {

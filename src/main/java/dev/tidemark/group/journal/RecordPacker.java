@@ -18,8 +18,9 @@ public final class RecordPacker {
         int more = change instanceof Change.SetState hold
                 ? hold.ids().size()
                 : change instanceof Change.Forget forget ? forget.ids().size() : 0;
-        // Keep a new position in the same record as the events that it has passed.
-        List<Change> changes = open(group, more, change instanceof Change.SetPosition);
+        // Keep a new position in the same record as the events that it has passed. If the events had a record of their
+        // own and only that one were lost, a replay would move past them without making them pending.
+        List<Change> changes = changesWithRoom(group, more, change instanceof Change.SetPosition);
         ids += more;
         if (!(change instanceof Change.SetState hold)) {
             changes.add(change);
@@ -41,11 +42,14 @@ public final class RecordPacker {
     }
 
     /**
-     * Returns the changes of the record that gets the next change, and begins a new record if the last one is full.
+     * Returns the changes of the record that gets the next change. Begins a new record if the last one is full, or is
+     * of another group.
      *
-     * @param stays true if the change should stay in the last record, which may then grow to twice the usual limit
+     * @param moreIds number of event ids in the next change
+     * @param stays true if the change should stay in the last record, which may then have twice as many changes as
+     *     usual
      */
-    private List<Change> open(String group, int moreIds, boolean stays) {
+    private List<Change> changesWithRoom(String group, int moreIds, boolean stays) {
         JournalRecord last = records.isEmpty() ? null : records.get(records.size() - 1);
         boolean fits = last != null
                 && last.group().equals(group)
