@@ -35,6 +35,7 @@ public record BlockSettings(boolean inArchive, String pack, boolean ownRedis) {
         } else if (pack.equals("auto")) {
             liveLog.packWhen(BlockSettings::advise);
         }
+        // A batch that is too long for one entry per event is packed under `auto` in an external Redis too.
         if (!pack.equals("off")) {
             liveLog.packLongWhen(gate::isOpen);
         }

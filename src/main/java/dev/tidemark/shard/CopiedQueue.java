@@ -33,6 +33,8 @@ public record CopiedQueue(int streams, List<StreamRecord> adopted) {
     public static CopiedQueue of(ObjectStore store, Path scratch) throws IOException {
         try (DataDirectory data = DataDirectory.open(scratch)) {
             Restore restore = new Restore(store, restored -> {});
+            // Restore only the queue, with all its entries (MAX_VALUE). The other streams are passed off as deleted, so
+            // that the restore skips them.
             var unused = restore.run(
                     data.archive(),
                     TierListing.of(store),

@@ -105,12 +105,10 @@ public final class DiskWatch {
     /** True while appends are refused. */
     private boolean refusing;
 
-    /**
-     * Number of checks since the last attempt to shrink Redis's files. {@link #shrunkBytes} is Redis's memory at that
-     * attempt.
-     */
+    /** Number of checks since the last attempt to shrink Redis's files. */
     private int shrunkChecks = SHRINK_CHECKS;
 
+    /** Redis's memory at that attempt. */
     private long shrunkBytes;
 
     /** Number of checks since early trims were last asked for. */
@@ -245,6 +243,7 @@ public final class DiskWatch {
                 : new State(Status.OK, "");
     }
 
+    /** The state of the free space for the archives and for the data directory, whichever is worse. */
     private State room() {
         try {
             return room(archive, "folding").worse(room(data, "the server"));
@@ -344,6 +343,11 @@ public final class DiskWatch {
         }
     }
 
+    /**
+     * Checks that a directory can be written, and has enough free space.
+     *
+     * @param who names the work that stops on a full disk, for the message
+     */
     private State room(Path directory, String who) throws IOException {
         Space space = disks.of(directory);
         if (directory.equals(archive)) {

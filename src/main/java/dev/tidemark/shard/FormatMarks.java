@@ -24,6 +24,7 @@ public final class FormatMarks implements FormatGate {
     private final Vertx vertx;
     private final Places places;
     private final KeyedSerializer<Places> oneAtATime;
+    /** The highest format that is known to be marked. Format 1 needs no marker. */
     private volatile int marked = 1;
 
     public FormatMarks(Vertx vertx, Places places) {

@@ -3,14 +3,26 @@ package dev.tidemark.shard;
 import io.vertx.core.Future;
 
 /**
- * The order of the steps by which a cluster's shard passes its streams to the next owner. A new step needs a method in
- * {@link Ports}, a call here, and an implementation in {@link Shard}. Runs on the shard's context.
+ * The order of the steps by which a cluster's shard passes its streams to the next owner. The usual hand-over goes:
  *
- * <p>An owner's <i>claim</i> is here its hold on the shard's key prefix in Redis, which a failover can lose. A
- * <i>fence</i> raises the last id of a stripe's Redis key without adding an entry, so that Redis refuses late appends.
- * After a loss, the form of that id also shows that events are missing.
+ * <ol>
+ *   <li>{@link #flush} folds and uploads while clients still append, so that the next owner has little to read from
+ *       Redis.
+ *   <li>{@link #release} stops each keeper as soon as it is <i>quiet</i>: Redis has responded to all its appends.
+ *   <li>It then ends folds and uploads, records a clean stop in Redis, and disconnects. There is no last fold, so the
+ *       newest events stay in Redis for the next owner.
+ * </ol>
+ *
+ * <p>If another node has taken the shard already, {@link #abandon} runs instead. In both cases, Redis may have lost
+ * events that only this owner still has. These are folded and uploaded before the shard stops ({@link #rescue}).
+ *
+ * <p>An owner's <i>claim</i> is here its hold on the shard's key prefix in Redis, which a failover can lose.
+ *
+ * <p>A new step needs a method in {@link Ports}, a call here, and an implementation in {@link Shard}. Runs on the
+ * shard's context.
  */
 public final class HandOver {
+    /** Pause between two checks while a hand-over waits for keepers. */
     static final long QUIET_LOOK_MS = 10;
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
     static final long CONFIRM_MS = 1_000;
@@ -96,7 +108,8 @@ public final class HandOver {
 
     /**
      * Leaves Redis to the next owner, once every append has its response. Events that Redis has lost are uploaded
-     * first. If that isn't possible, this call fails, and the stripe's fence shows the loss to the next owner.
+     * first. If that isn't possible, this call fails. The next owner still finds the loss, from the form of the
+     * stripe's fence in Redis.
      */
     public Future<Void> release() {
         return (shard.hasEventsOnlyHere() ? rescue() : Future.<Void>succeededFuture())

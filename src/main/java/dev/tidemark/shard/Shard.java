@@ -110,10 +110,14 @@ public final class Shard {
     /** Recovers and stores the id reservation, which is {@code ids.ids}. */
     private final ShardIds ids;
 
+    /** Logs the events and streams that retention and lifetimes remove. */
     private final RemovalLog removals;
+
     private final LiveLog liveLog;
 
+    /** An event loop of this shard, on which lifetimes, idling and collections run. */
     private final Context loop;
+
     private final KeeperGroup keepers;
     private final MemoryPressure pressure;
     private final DiskWatch disk;
@@ -128,7 +132,9 @@ public final class Shard {
      */
     private volatile boolean mayHideLoss;
 
+    /** Reads the Redis keys of adopted streams. */
     private final AdoptedSources sources;
+
     private final Catalog catalog;
     private final StreamDirectory streams;
     private final RetentionVerticle retention;
@@ -136,7 +142,9 @@ public final class Shard {
     private final Audits audits;
     private final ShardJournals journals;
     private final ShardGroups groups;
+    /** Finishes or deletes the streams whose lifetime is over. */
     private final LifetimeRound lives;
+
     private final ShardCollections collections;
     private final Sweeper sweeper;
     private final ErasureRecorder recorder;
@@ -173,12 +181,15 @@ public final class Shard {
         CallerContext callers = CallerContext.of(vertx);
         liveLog = opened.live().liveLog();
         loop = VertxContexts.create(vertx);
+        // First the parts that write: blocks, keepers, the watches of Redis's memory and of the disk, and the storage.
         options.blocks()
                 .apply(
                         new BlockGate(machine, loop, state.formats()),
                         opened.data().format() >= StoredFormat.BLOCKS,
                         opened.archive(),
                         liveLog);
+        // The live log as the fold and readers see it. For an adopted stream it looks empty, and only passes each new
+        // watermark on.
         ManagedLiveLog managed = new ManagedLiveLog(liveLog, this::adoptedArchived);
         keepers = new KeeperGroup(vertx, clock, options.keepers(), liveLog, ids.ids, options.keeperLimits(), memory);
 
@@ -245,6 +256,7 @@ public final class Shard {
             });
         }
 
+        // Then the parts that build on the streams: reads, groups, collections, erasure and lifetimes.
         reads = reads(managed);
         audits = new Audits(streams::view, reads, options.shards(), clock);
         journals = new ShardJournals(vertx, streams, keepers, reads, storage);
@@ -273,6 +285,7 @@ public final class Shard {
                 clock);
     }
 
+    /** The bounds of a stream's long files. No file becomes long unless {@code archive.file_bytes} is in effect. */
     private FileBounds fileBounds(StreamId id) {
         KeeperStream stream = options.fileBytes() == 0 ? null : streams.find(id);
         return stream == null ? FileBounds.DAILY : FileBounds.of(options.fileBytes(), id, stream.settings());
@@ -384,6 +397,7 @@ public final class Shard {
 
     // ---- start and stop
 
+    /** Starts the parts, and registers in {@link #steps} how each is stopped. */
     private Future<Shard> deploy() {
         Consumer<String> deployed = verticle -> steps.undoBy(() -> vertx.undeploy(verticle));
         AdoptedSources.Ports adoption = new AdoptedSources.Ports(
@@ -681,6 +695,7 @@ public final class Shard {
 
     // ---- between the parts
 
+    /** Reports an adopted stream's new watermark to the reader of its Redis key. */
     private void adoptedArchived(StreamId id, Position watermark) {
         LiveStream stream = streams.find(id);
         if (stream != null) {

@@ -32,19 +32,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers and stores a shard's {@link IdReservation}. At the start, it finds out how far the previous owner's ids may
- * reach, and whether events may be lost. Afterwards it stores each reservation where the next owner finds it. Any
- * thread.
+ * Recovers and stores a shard's {@link IdReservation}, whose <i>limit</i> is a time above all ids that may have been
+ * assigned. Any thread.
  *
- * <p>The <i>file of acknowledgements</i> ({@link AcknowledgedFile}) has a slot for each stripe, with its newest
- * acknowledged entry. An opening stripe compares that entry with Redis, to detect a loss.
+ * <ol>
+ *   <li>The constructor gathers the evidence that the previous owner has left. {@link RecoveredState} decides from it
+ *       where new ids begin, and whether events may be lost.
+ *   <li>{@link #begin} stores the first reservation. Each further one follows when ids come near the limit. A
+ *       reservation goes to a file in the data directory, and in a cluster to Redis too ({@link #reserve}).
+ *   <li>{@link #writeStop} or {@link #handOver} stores a last reservation, which records a clean stop.
+ * </ol>
+ *
+ * <p>This class also maintains the <i>file of acknowledgements</i> ({@link AcknowledgedFile}). That file has a
+ * <i>slot</i> for each stripe, with its newest acknowledged entry. An opening stripe compares that entry with Redis, to
+ * detect a loss. A crash of the machine may lose the file's newest writes. Each slot is then <i>uncertain</i> until its
+ * stripe is opened.
  */
 public final class ShardIds {
     private static final Logger LOG = LoggerFactory.getLogger(ShardIds.class);
 
-    /** Passes reservations to the next owner. Single servers and clusters do that differently. */
+    /**
+     * Passes reservations to the next owner. Single servers and clusters do that differently. Not to be confused with
+     * {@link IdReservation.Store}, through which the reservation asks this class for a write.
+     */
     public interface Store {
-        /** The run id of the Redis whose loss would take acknowledged events, if no replica has them. */
+        /**
+         * The id of the present run of Redis. A reservation stores it, so that the next owner notices a restart or
+         * failover.
+         */
         Future<String> redisRunId();
 
         /** Makes the reservation that was just written to the data directory available to the next owner. */
@@ -64,8 +79,9 @@ public final class ShardIds {
         }
 
         /**
-         * Writes the last reservation to the Redis of a cluster's shard. Doesn't replace a missing reservation that is
-         * still needed as the sign that Redis has lost everything.
+         * Writes the last reservation to the Redis of a cluster's shard. If Redis has lost the stored reservation,
+         * nothing is written without {@link #allowNewReservation}, because its absence shows that loss to the next
+         * owner.
          */
         default Future<Void> writeToRedis(String reservation) {
             return Future.succeededFuture();
@@ -75,8 +91,9 @@ public final class ShardIds {
         default void allowNewReservation() {}
 
         /**
-         * Shuts out the late uploads of earlier owners. Each start does that, because any opening of a stripe may find
-         * that Redis has lost their events. Called before the first reservation.
+         * Makes readers of the tier ignore the late uploads of earlier owners. If Redis has lost their events, this
+         * owner assigns the same ordinals again, and a late upload would duplicate them. Such a loss may only show when
+         * a stripe opens, so each start of a cluster's shard does this. Called before the first reservation.
          *
          * @param suspectsLoss true if Redis may have lost whole streams too
          */
@@ -143,8 +160,8 @@ public final class ShardIds {
         retentionClock = new RetentionClock(
                 clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
         file.setRunClock(retentionClock::believedMs);
-        // Everything that is known of the previous owner. The fifth argument says that streams may have come from a
-        // tier, which shows that there was such an owner.
+        // Everything that is known of the previous owner. The fifth argument is hadStreams: streams that may have come
+        // from a tier show that there was such an owner.
         Evidence evidence = new Evidence(
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
@@ -191,8 +208,8 @@ public final class ShardIds {
     }
 
     /**
-     * The time at which the shard last ran. None is stored after an older version, a restore or a loss of Redis; the
-     * newest other known time is used then.
+     * The time at which the shard was last known to be running. The reservation file lacks that time if an older
+     * version wrote it, after a restore, and after a loss of Redis. The newest other known time is used then.
      */
     private long lastRunMs(ReservationFile.@Nullable Reservation last) {
         if (file.lastRunMs() != 0) {
@@ -269,8 +286,11 @@ public final class ShardIds {
     }
 
     /**
-     * Starts the background work, and keeps the {@link ProgressMarks} advancing. If events follow a copy of the data
-     * directory, that copy must be recognized as older, even if it has the latest reservation.
+     * Starts the background work, and keeps the {@link ProgressMarks} advancing.
+     *
+     * <p>Suppose that an operator copies the data directory, and the server then acknowledges more events under the
+     * same limit. If the copy is put back later, it has the latest reservation, but lacks those events. So the
+     * reservation file is rewritten after acknowledgements too. Its count of writes then shows that the copy is older.
      */
     void beginWork(BackgroundWork work, BooleanSupplier isCutOff) {
         store.beginWork(work, ids, isCutOff);
@@ -350,6 +370,8 @@ public final class ShardIds {
         return redisAtRisk()
                 .compose(redisRun -> vertx.executeBlocking(Executors.callable(() -> {
                     file.write(before.running(highMs, startMs, redisRun), this::advance);
+                    // Record the archives' newest event in the file of acknowledgements. After a restore, the next
+                    // start would otherwise find an archive that is newer than this file, and suspect a loss.
                     acknowledged.reached(archived);
                     // The first reservation has put the accepted loss into effect. Remove its marker, or it would also
                     // cover a later loss.
@@ -388,7 +410,7 @@ public final class ShardIds {
 
     /**
      * Replaces a reservation that a cluster's Redis has lost. All awake streams must be registered in Redis again by
-     * then.
+     * then, because an owner that finds a reservation trusts the registry.
      */
     public void reserveAnew() {
         store.allowNewReservation();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * events fails, because an empty page would hide them.
  *
  * @param copied the position up to which the tier has the stream
- * @param held serves the descending reads of a journal; null for other streams
+ * @param held serves a journal's falling reads from the records that Redis still has; null for other streams
  */
 record EndOnlyArchive(
         StreamId stream,

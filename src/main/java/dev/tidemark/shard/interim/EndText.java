@@ -28,21 +28,28 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A stream's <i>end</i>, the summary of its archive ({@link StreamEnd}), as Redis stores it for an interim owner. A
- * change of this layout needs another {@link TrustMarker#LAYOUT}.
+ * change of this layout needs another {@link TrustMarker#LAYOUT}. The text has five parts, separated by spaces: the
+ * writer's epoch, a rising number, "i" (idle) or "a" (awake), the bytes below in Base64, and the description of the
+ * stream's record. The bytes are {@link BinaryFields}:
  *
  * <pre>
- *   text:     epoch  number  i (idle) or a (awake)  Base64 of the bytes  description of the record      (with blanks between)
- *   bytes:    copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]   (as {@link BinaryFields})
- *   stripe:   its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
+ *   bytes:   copied | watermark | missing | finish? | earliest | events | bytes | removed gaps | stripes | [sequence]
+ *   stripe:  its count | last ordinal | end ordinal | open ranges | open after | untold gap? | once | requests?
  * </pre>
  *
- * A list has its length in front, and a part that may be missing counts as a list.
+ * <p>A list has its length in front. A part with "?" is optional, and is stored as a list of none or one. The sequence
+ * is optional too, and is simply left out at the end.
  *
- * <p>A stripe's fields after its count are those of {@link Archived}. The <i>open ranges</i> are ordinals that aren't
- * archived yet although higher ones are. The <i>untold gap</i> is an archived loss that no event follows. <i>Once</i>
- * is the newest event that was ever archived, even if its file is lost.
+ * <p><i>Missing</i> counts the archived events whose files were lost. The fields from <i>earliest</i> to <i>removed
+ * gaps</i> are the {@link StreamEnd.Metrics}. The <i>sequence</i> is the text by which writers order their appends, as
+ * the newest archived event has it.
  *
- * @param isIdle true if the stream has no keys in Redis, unless the registry names it
+ * <p>A stripe's fields from <i>last ordinal</i> to <i>once</i> are those of {@link Archived}. The <i>open ranges</i>
+ * are ordinals that aren't archived yet although higher ones are. The <i>untold gap</i> is an archived loss that no
+ * event follows. <i>Once</i> is the newest event that was ever archived, even if its file is lost. The <i>requests</i>
+ * are those of producers, by which a retry is recognized.
+ *
+ * @param isIdle true if the stream was idle at the write, or about to be. It has woken since if the registry lists it
  * @param copied the position up to which the tier has the stream
  */
 public record EndText(StreamRecord record, boolean isIdle, Position copied, StreamEnd end) {

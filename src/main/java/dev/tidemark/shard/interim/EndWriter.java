@@ -31,12 +31,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes the <i>ends</i> of a shard's streams to Redis. An end is a summary of a stream's archive ({@link EndText}),
- * from which an interim owner can serve the stream. An end is written after each upload, and only then may the uploaded
- * events be trimmed. So Redis has all events above each end, and a stream without an end has all its events there. Any
- * thread.
+ * from which an interim owner can serve the stream. Any thread. The usual case:
  *
- * <p>The <i>voucher</i> ({@link TrustMarker}) is this owner's guarantee that Redis has all ends. The <i>registry</i> is
- * the list of awake streams in Redis.
+ * <ol>
+ *   <li>An upload brings a stream's events up to position P into the tier. {@link #copied} makes the stream due.
+ *   <li>{@link #writeDue} writes the stream's end, which includes P as the uploaded position.
+ *   <li>Redis confirms the write. Only now may the events up to P be trimmed ({@link #trimmable}).
+ * </ol>
+ *
+ * <p>So Redis has all events above each end, and a stream without an end has all its events there. An end is also
+ * written before a stream becomes idle.
+ *
+ * <p>{@link #vouch} periodically renews the <i>voucher</i> ({@link TrustMarker}), this owner's guarantee that Redis has
+ * all ends. After a restart or failover of Redis, it writes all ends again first.
  */
 public final class EndWriter {
 
@@ -54,11 +61,13 @@ public final class EndWriter {
         @Nullable
         KeeperStream find(StreamName name);
 
+        /** The names of all young streams, idle or awake. */
         Iterator<String> youngNames();
 
         /** A live view of all streams but the idle ones. */
         Collection<KeeperStream> awake();
 
+        /** Summarizes the stream's archive as it is now. */
         Future<StreamEnd> endOf(KeeperStream stream);
 
         /** The position up to which the tier has the stream. */
@@ -74,10 +83,11 @@ public final class EndWriter {
     }
 
     /**
-     * The uploaded positions in a stream's ends.
+     * The uploaded positions in the ends that were written for one stream.
      *
-     * @param written the position in the newest end that Redis has confirmed
-     * @param tried the position in the newest end that was sent, even if that write failed
+     * @param written the position in the newest end that Redis has confirmed; it limits trims
+     * @param tried the position in the newest end that was sent, even if that write failed; it limits the watermark
+     *     that clients see
      */
     private record Marks(Position written, Position tried) {
 
@@ -94,13 +104,15 @@ public final class EndWriter {
 
     private final Ports shard;
     private final CallerContext callers;
+    /** Runs one write at a time for each stream. */
     private final KeyedSerializer<StreamId> writesByStream;
+
     private final TrustMarker voucher;
 
     /** Numbers the ends, in the order in which they are written. */
     private final AtomicLong numbers = new AtomicLong();
 
-    /** Has only the streams that are awake. */
+    /** The marks of the awake streams for which this owner has begun to write an end. */
     private final Map<StreamId, Marks> marks = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -126,7 +138,11 @@ public final class EndWriter {
         return known == null ? Position.ZERO : Position.min(known.written, shard.copied(stream));
     }
 
-    /** The highest watermark for clients: the one that an interim owner would show, unless Redis is unreachable. */
+    /**
+     * The highest watermark that clients may see. An interim owner shows the position in the end. If clients saw an
+     * upload before its end is written, the watermark could go back at a take-over. A failed write counts as written
+     * here, so that the watermark still advances while Redis is unreachable.
+     */
     public Position shown(StreamId stream) {
         Position copied = shard.copied(stream);
         Marks known = marks.get(stream);
@@ -201,14 +217,14 @@ public final class EndWriter {
                 () -> isBehind(stream) ? write(stream, false) : shard.pause(0).mapEmpty());
     }
 
-    /** Writes the end of a stream that is about to lose its keys. */
+    /** Writes the end of a stream that is about to become idle, and to leave the registry. */
     public Future<Void> writeBeforeIdle(KeeperStream stream) {
         return writesByStream.run(stream.id(), () -> write(stream, true));
     }
 
     /**
-     * The uploaded position for the next end. Clients see no higher watermark until a later end is written, or an
-     * interim owner would show a lower one.
+     * Returns the uploaded position for the next end. Before a stream's first write, this also creates its marks. From
+     * then on, {@link #shown} doesn't follow further uploads until the write of their end is over.
      */
     private synchronized Position beginWrite(StreamId stream) {
         Position copied = shard.copied(stream);
@@ -303,6 +319,7 @@ public final class EndWriter {
                         .collect(Collectors.toSet()));
     }
 
+    /** Writes the ends of the named streams that {@code isDue} accepts, {@link #AT_ONCE} at a time. */
     private Future<Void> writeAll(Iterator<String> names, Predicate<KeeperStream> isDue) {
         Promise<Void> done = callers.promise();
         writeAll(names, isDue, done);

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /**
- * The archived records of a journal that are still in Redis; see {@link JournalHolds}. They replace the archive from
- * the watermark downwards, but only until a record is missing, because the tier may have that one.
+ * Lets an interim owner read a journal's archived records, which it needs to load the groups. It has no archive, but
+ * the previous owner has kept these records in Redis ({@link JournalHolds}). A read goes from the watermark downwards,
+ * and ends at the first missing record, because the tier may have that one.
  */
 record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) {
     private static final int PAGE_RECORDS = 64;

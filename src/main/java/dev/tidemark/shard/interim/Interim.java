@@ -52,7 +52,10 @@ public final class Interim implements ArchivedState, RecordStore {
         this.admin = admin;
     }
 
-    /** A gate that needs no tier for the formats that the shard has already. */
+    /**
+     * Wraps the node's gate, which needs the tier to mark a stored format. The result lets those formats pass at once
+     * that the shard's streams use already.
+     */
     public FormatGate gate(FormatGate ofNode) {
         int begun = table.storedFormat();
         return format -> format <= begun ? Future.succeededFuture() : ofNode.begin(format);
@@ -79,7 +82,10 @@ public final class Interim implements ArchivedState, RecordStore {
         return false;
     }
 
-    /** Refuses a stream that may lack events, because the tier may have those. */
+    /**
+     * Returns the archived state of a stripe that opens, taken from the stream's end. Refuses a stripe that may lack
+     * events, because only the tier can show whether they are lost.
+     */
     @Override
     public Future<Archived> recover(LiveStream stream, int stripe) {
         EndText found = table.of(stream.id());

@@ -7,13 +7,27 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The <i>voucher</i>: a marker in Redis by which an owner guarantees that Redis has the <i>end</i> of each stream whose
- * events may have been trimmed. An end is a summary of the stream's archive ({@link EndText}). Without a valid voucher
- * there is no interim owner. A voucher is valid only for the next owner, and only in the same run of Redis, because a
- * Redis that restarts or fails over may have lost writes. A server that keeps no ends leaves no voucher of its epoch.
+ * Reads and writes the <i>voucher</i>, a text in Redis. With it, an owner guarantees that Redis has the <i>end</i> of
+ * each stream whose events may have been trimmed. An end is a summary of the stream's archive ({@link EndText}). An
+ * interim owner serves from the ends, so there is none without a valid voucher. One context.
  *
- * <p>Only an owner that may serve has the voucher, so its text ends with that owner's <em>note</em> for the next one.
- * Older versions compare only the beginning, and write no note. One context.
+ * <pre>
+ *   &lt;layout&gt;.&lt;newest stored format&gt; &lt;epoch&gt; &lt;run of Redis&gt; &lt;renewals&gt; &lt;note&gt;
+ * </pre>
+ *
+ * <ol>
+ *   <li>A new owner looks for the previous owner's voucher ({@link #find}). That must have the previous owner's epoch,
+ *       so an owner in between that kept no ends invalidates it. It must also name the present run of Redis, because a
+ *       restart or failover may have lost ends.
+ *   <li>Once the new owner may serve, it replaces that voucher with its own ({@link #inherit}).
+ *   <li>An owner with archives renews its voucher every few seconds ({@link #renew}). If it finds no valid one, it
+ *       writes all ends anew, and the text is "unfinished" meanwhile.
+ *   <li>If no interim owner may follow, the text becomes "withdrawn" ({@link #withdraw}).
+ * </ol>
+ *
+ * <p>The <i>note</i> has the owner's address, and the claim in the tier under which it serves. With these, the next
+ * owner can check that this one is dead, and serve before it has a claim of its own. Older versions write no note, and
+ * ignore it.
  */
 public final class TrustMarker {
 
@@ -25,7 +39,10 @@ public final class TrustMarker {
     private final StoredEnds table;
     private final long epoch;
 
-    /** Number of renewals that Redis has confirmed. A voucher with fewer comes from a copy of Redis's keys. */
+    /**
+     * Number of renewals that Redis has confirmed. A voucher with a lower number shows that Redis's keys were replaced
+     * by an older copy.
+     */
     private long renewals;
 
     private volatile boolean withdrawn;
@@ -36,17 +53,21 @@ public final class TrustMarker {
     }
 
     /**
-     * The beginning of a voucher. The number of renewals and the note follow. It is valid only for a build that knows
-     * the same formats, because an interim owner doesn't see the tier's marker of a newer one.
+     * The beginning of a voucher, up to the number of renewals. It includes the newest stored format that this build
+     * knows, so that only a build with the same formats accepts the voucher. The tier's marker would lock an older
+     * build out, but an interim owner doesn't see that marker.
+     *
+     * @param history identifies the run of Redis
      */
     private static String prefix(long epoch, String history) {
         return LAYOUT + "." + StoredFormat.newest() + " " + epoch + " " + history + " ";
     }
 
     /**
-     * A valid voucher of the previous owner.
+     * A valid voucher that the previous owner has left.
      *
-     * @param history the ids of the run of Redis in which the voucher was written
+     * @param text the whole voucher
+     * @param history identifies the run of Redis in which the voucher was written
      * @param note that owner's URL and term, as text; empty if it has left none
      */
     public record Left(String text, String history, String note) {}

@@ -9,20 +9,23 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Detects that a single server's reservation file or its external Redis was replaced by an older copy. Each stores the
- * other's progress. A side gets a number only after the other has it, so neither a kill nor a restart of Redis with its
- * files makes one look older. Redis has two markers:
+ * Detects that a single server's reservation file or its external Redis was replaced by an older copy. Each of the two
+ * stores the other's progress. Redis has two markers, and the file has the numbers of both:
  *
  * <pre>
  *   start   &lt;id of the data directory&gt; &lt;number of the start&gt;
  *   beat    &lt;id of the data directory&gt; &lt;number of the beat&gt; &lt;writes of the file&gt; &lt;limit of the reservation&gt;
  * </pre>
  *
- * The heartbeat is rewritten in any Redis. The start's marker is written only once, so it still shows later that Redis
- * has gone back to before that start.
- * No append waits for any of this. Any thread.
+ * <p>A <i>beat</i> is a heartbeat, which the server writes to Redis every few seconds. The file gets a beat's number
+ * only after Redis has confirmed it. So if the file has beat 90 and Redis has beat 70, Redis is an older copy.
+ * Likewise, Redis gets the count of the file's writes only after the write. So if Redis knows of 12 writes and the file
+ * of 9, the file is an older copy. Neither a kill nor a restart of Redis with its files has these effects.
  *
- * <p>A <i>beat</i> is a heartbeat, which the server writes to Redis every few seconds.
+ * <p>If Redis goes back while the server runs, the next beat overwrites the evidence. The start's marker is written
+ * only once, so it still shows later that Redis has gone back to before that start ({@link #lacksStart}).
+ *
+ * <p>No append waits for any of this. Any thread.
  */
 public final class ProgressMarks {
     /** Interval of the heartbeats. */
@@ -38,7 +41,9 @@ public final class ProgressMarks {
     private static final String BEAT = "beat";
 
     private final LiveLog redis;
+    /** The id of the data directory. */
     private final String directory;
+
     private final ReservationFile file;
     private final Clock clock;
 
@@ -48,21 +53,26 @@ public final class ProgressMarks {
     private final Evidence.Copies copies;
 
     /**
-     * The number of this start. 0 if Redis was older already at the start, which then accounts for all losses before
-     * it.
+     * The number in this start's marker. 0 if Redis was an older copy already at the start. No marker is written then,
+     * and the start itself deals with that loss.
      */
     private final long start;
 
     // Guarded by this object.
     private long sentBeat;
     private long confirmedBeat;
+    /** The limit of the latest id reservation; 0 before the first. */
     private long highMs;
+    /** Time of the last write of the file. */
     private long writtenNs;
+
     private Future<Void> beating = Future.succeededFuture();
 
     /**
-     * Compares Redis with a file that was read, and writes this start's marker. That marker hides no loss from the next
-     * start.
+     * Compares Redis with the file, which the caller must have read, and writes this start's marker. A Redis that is
+     * older gets no marker, because that could hide the loss from the next start.
+     *
+     * @param directory the id of the data directory
      */
     public static Future<ProgressMarks> open(LiveLog redis, String directory, ReservationFile file, Clock clock) {
         return redis.progress().compose(texts -> {

@@ -9,11 +9,22 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The state that the previous owner left, as far as it can be trusted. A pure function of the {@link Evidence}.
+ * The state that the previous owner left, as far as it can be trusted: where new ids begin, and whether events may be
+ * lost. A pure function of the {@link Evidence}. The usual cases on a single server:
+ *
+ * <ul>
+ *   <li>After a clean stop, nothing is lost.
+ *   <li>After a kill, ids continue at the <i>limit</i> of the stored id reservation, a time above all assigned ids. The
+ *       file of acknowledgements has each stripe's last acknowledged entry, so a stripe finds any loss itself when it
+ *       opens.
+ *   <li>After a crash of the machine, that file may lack its newest writes. If Redis may have lost writes too, nothing
+ *       shows which streams lack events. The start then <i>suspects a loss</i>, and the streams get a gap up to the new
+ *       ids.
+ * </ul>
  *
  * <p>A reservation is <i>outdated</i> if a later owner has run that it knows nothing of. It is <i>restored</i> if it
- * came through Redis from another data directory. The acknowledgements are <i>exact</i> if their file has all of them,
- * because the machine hasn't restarted.
+ * came through Redis from another data directory, as in a cluster's take-over. The acknowledgements are <i>exact</i> if
+ * their file has all of them, because the machine hasn't restarted.
  *
  * @param startMs time at which ids continue, Unix milliseconds
  * @param clean true if the previous owner stopped cleanly
@@ -42,6 +53,7 @@ public record RecoveredState(
         if (last == null && !outdated) {
             return new RecoveredState(0, true, IdReservation.Stop.NONE, 0, 0, exact, "");
         }
+        // The reservation that the previous owner has left, or an empty one if it is lost.
         Reservation left = last == null ? Reservation.running(0, null) : last;
         boolean restored = evidence.reserved().isRestored();
 
@@ -102,6 +114,7 @@ public record RecoveredState(
                 || evidence.copies().isDirectoryOlder();
     }
 
+    /** The text for the log that explains a suspected loss. */
     private static String inWords(String reason, Evidence.Claims claims) {
         return isLost(claims) ? "Redis lacks writes of an earlier owner" : reason + ", and Redis was restarted";
     }
@@ -125,8 +138,8 @@ public record RecoveredState(
     }
 
     /**
-     * The reason why a restarted Redis may lack acknowledged events. Empty if there is none, or if each stripe will see the loss at its
-     * opening.
+     * The reason why a loss must be suspected if Redis has restarted or failed over; the caller checks that it has.
+     * Empty if Redis has kept all events, or if each stripe will find its own loss when it opens.
      */
     private static String doubt(Reservation left, Evidence evidence) {
         boolean ownDirectory = !evidence.reserved().isRestored();
@@ -151,7 +164,11 @@ public record RecoveredState(
         return evidence.redis().syncsAlways() ? "" : "the machine was restarted, Redis doesn't sync always";
     }
 
-    /** The reason why an older copy of the directory or of Redis may hide a loss. Complete acknowledgements show what Redis lacks. */
+    /**
+     * The reason why a loss must be suspected because the data directory or Redis is an older copy; empty if there is
+     * none. An older Redis alone is no reason if the stored acknowledgements are complete, because these show what
+     * Redis lacks.
+     */
     private static Optional<String> olderCopy(Reservation left, Evidence evidence) {
         if (evidence.copies().isDirectoryOlder()) {
             return Optional.of("the data directory is an older copy, because Redis knows of a later reservation");
@@ -186,6 +203,8 @@ public record RecoveredState(
      * The reservation that the new owner stores while it runs. It repeats a suspected loss, for streams that aren't
      * opened meanwhile.
      *
+     * @param highMs the new limit of ids
+     * @param fromMs the time at which this owner's ids and frontiers begin
      * @param redis run id of the Redis whose loss would lose acknowledged events
      */
     public Reservation running(long highMs, long fromMs, String redis) {

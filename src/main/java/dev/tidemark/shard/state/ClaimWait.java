@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 final class ClaimWait {
     private static final Logger LOG = LoggerFactory.getLogger(ClaimWait.class);
 
+    /** Time between two attempts. */
     private static final long ATTEMPT_MS = 1_000;
 
     /** Time after which a start gives up, so that a node that reaches the tier can try. */
@@ -28,9 +29,10 @@ final class ClaimWait {
     private long beganNs;
     private int attempts;
 
-    /** {@code waits} is set once the tier has been slow or has failed, and {@link #isOver} once the owner may serve. */
+    /** True once the tier has been slow, or has failed. */
     private volatile boolean waits;
 
+    /** True once the owner may serve. */
     private volatile boolean isOver;
 
     ClaimWait(Vertx vertx, Clock clock, StoreUrl tier) {
@@ -52,7 +54,8 @@ final class ClaimWait {
     /**
      * Completes when the next attempt is due. Fails with the claim's failure if the start should give up.
      *
-     * @param mayRetry false if the start can give up at once, because it holds nothing that a new start would lack
+     * @param claim the current attempt
+     * @param mayRetry false to give up as soon as this attempt fails; true to retry for {@link #GIVE_UP_MS}
      */
     Future<Void> next(Future<?> claim, boolean mayRetry) {
         if (attempts++ == 0) {

@@ -25,10 +25,16 @@ import java.util.function.Supplier;
  * The state of a cluster's shard, from a {@link TakeOver}. The next owner won't see this disk, so the id reservation is
  * kept in Redis.
  *
- * @param formats the gate of the whole cluster, because each node may be the next owner
+ * <p>A missing reservation shows the next owner that Redis has lost all its data. So a write usually only replaces the
+ * stored reservation, and does nothing if there is none. {@code mayCreate} allows one exception at a time: after a
+ * start that found no reservation, and after the shard has registered its streams in an emptied Redis again.
+ *
+ * @param formats marks stored formats for the whole cluster, because each node may be the next owner
  * @param mayCreate true while this owner may write a reservation into a Redis that has none
- * @param beginCopies starts to copy reservations to the tier, unless that has begun or isn't wanted; fails while the
- *     cluster can't begin the copies' format
+ * @param copies numbers the reservations, and copies some to the tier, in case a failover loses them
+ * @param beginCopies turns those copies on, unless they are on or aren't wanted; fails while the cluster can't mark
+ *     their stored format
+ * @param kind creates the storage: that of an ordinary owner, or of an interim one
  */
 record ClusterState(
         Vertx vertx,
@@ -55,9 +61,9 @@ record ClusterState(
         ReservationFile file = opened.data().reservation();
         return vertx.executeBlocking(() -> Map.entry(Objects.requireNonNull(file.read()), file.text()))
                 .compose(written -> {
-                    // Once copies go to the tier, `copies` writes to both Redis and the tier. The permission to create
-                    // a reservation is used up by this write. compareAndSet() keeps a permission that was granted
-                    // meanwhile.
+                    // Once copies are turned on, `copies` writes to both Redis and the tier. A write that may create
+                    // the reservation uses that permission up. If this write had no permission, compareAndSet() keeps
+                    // one that was granted meanwhile.
                     boolean creates = mayCreate.get();
                     return copies.hasBegun()
                             ? copies.write(
@@ -101,6 +107,10 @@ record ClusterState(
         mayCreate.set(true);
     }
 
+    /**
+     * Stores in the tier where each stream ended when it was restored. Readers of the tier then ignore an earlier
+     * owner's late upload beyond that point. An interim owner has no {@code tierOwner}, and stores nothing.
+     */
     @Override
     public Future<?> fenceUploads(boolean suspectsLoss) {
         TierOwner owner = opened.tierOwner();

@@ -11,12 +11,19 @@ import dev.tidemark.tier.TierOwner;
 import io.vertx.core.Future;
 
 /**
- * Compares the reservation in Redis with its copy in the tier, during a take-over. The comparison detects a loss,
- * refuses a run of Redis that the shard has left, and waits out the lease of an owner on another primary. The steps
- * never overlap; any thread reads.
+ * Compares the id reservation in Redis with its copy in the tier ({@link ReservationCopies}), during a take-over. The
+ * copy is stored next to the tier's claims, so each listing of the claims shows it. The comparison can find three
+ * things:
  *
- * <p>The shard has <i>left</i> a run of Redis once an owner has moved from it to another primary. A <i>listing</i> is
- * one of the tier's claims, and shows the copy too.
+ * <ul>
+ *   <li>The copy has a higher number than the reservation. Redis has then lost writes, and perhaps events.
+ *   <li>The copy shows that the shard has <i>left</i> this run of Redis: an earlier owner has moved from it to another
+ *       primary. This Redis is outdated, and the take-over fails.
+ *   <li>An earlier owner may still serve on another primary. The take-over then waits until that owner's lease is over.
+ * </ul>
+ *
+ * <p>The take-over calls {@link #readRedis}, then {@link #beforeClaim} and {@link #afterClaim} in each attempt to claim
+ * the tier, and {@link #addTo} for the result. The steps never overlap; any thread reads.
  */
 final class CopyCheck {
     private final Machine machine;
@@ -27,13 +34,13 @@ final class CopyCheck {
     /** The reservation that Redis has. */
     private volatile LastReservation found = LastReservation.of("", "", 0);
 
-    /** The copy in the listing that followed this owner's claim. */
+    /** The tier's copy, as listed after this owner has stored its claim; {@code NONE} until then. */
     private volatile ReservationCopy copy = ReservationCopy.NONE;
 
     /** Completes when no earlier owner can still serve on another primary. */
     private volatile Future<?> leaseEnded = Future.succeededFuture();
 
-    /** True if the last owner has ended its term in the tier, so that no owner serves. */
+    /** True if the tier's newest claim before this owner's was the marker of a clean stop, so that no owner serves. */
     private volatile boolean isAfterStop;
 
     private volatile boolean isOnLeftRun;
@@ -66,20 +73,24 @@ final class CopyCheck {
         });
     }
 
+    /** Turns this owner's copies on, if the cluster is known to have marked their stored format. */
     private void beginCopiesIf(boolean hasFormat) {
         if (hasFormat && !isUnsafe) {
             copies.begin();
         }
     }
 
-    /** True if only the tier can show that this primary hasn't been replaced. */
+    /**
+     * True if this owner must not serve before it has its own claim in the tier, because a replica lags. That replica
+     * may have been promoted, and only the tier would show an owner that serves there.
+     */
     boolean needsTier() {
         return copies.hasBegun() && liveLog.replicas().isLagging();
     }
 
     /**
-     * Checks the listing that precedes this owner's claim. A claim from a run that the shard has left would end the
-     * rightful owner's term.
+     * Checks the tier's listing before this owner stores its claim, and throws if the shard has left this run of Redis.
+     * The claim would otherwise shut out the rightful owner, which serves on the newer primary.
      */
     void beforeClaim(TierOwner listed) {
         // If the newest claim is this owner's own, from an earlier attempt, keep what that attempt has found.
@@ -113,7 +124,10 @@ final class CopyCheck {
         return isOnLeftRun;
     }
 
-    /** True if the tier has a reservation that Redis lacks, or if the last owner has ended before it had checked for a loss. */
+    /**
+     * True if Redis may have lost events. Either the tier has a newer reservation than Redis, or the previous owner
+     * ended after a failover before all its stripes had checked for a loss.
+     */
     boolean seesLoss() {
         return found.isOlderThan(copy) || found.additions().isUnchecked();
     }

@@ -7,18 +7,21 @@ import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
 
 /**
- * The reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
+ * The id reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
  *
- * <p>A <i>run</i> of Redis lasts from one restart or failover to the next. Each reservation has a rising number, which
- * Redis gets before the tier does.
+ * <p>Each reservation has a rising number, and Redis gets it first. The tier gets a copy only of some, for example of
+ * one that a replica lacks ({@link ReservationCopies}). So 8 in Redis and 7 in the tier is normal. But 7 in Redis and 8
+ * in the tier shows that Redis has lost writes.
  *
- * @param run see {@link dev.tidemark.livelog.StoredEnds#runIds}
+ * @param additions the fields of the reservation that the comparison needs
+ * @param run identifies the present run of Redis, which lasts until the next restart or failover; see
+ *     {@link dev.tidemark.livelog.StoredEnds#runIds}
  * @param redisMs the time of Redis's clock
  */
 record LastReservation(Additions additions, String run, long redisMs) {
     /**
-     * Maximum time by which Redis's clock is trusted to be ahead of this machine's. A shard's ids continue at the end
-     * of its gap, so a wrong clock would push them ahead.
+     * Maximum time by which Redis's clock is trusted to be ahead of this machine's. After a loss, new ids begin at
+     * {@link #idsBelowMs}, so a wrong clock in Redis would push them into the future.
      */
     private static final long REDIS_LEAD_MS_MAX = 60_000;
 
@@ -26,10 +29,13 @@ record LastReservation(Additions additions, String run, long redisMs) {
      * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions ignore them, and write
      * none.
      *
-     * @param number see {@link ReservationCopy#number}
-     * @param isCopied true if the owner has stored copies, so the cluster has their format
-     * @param isUnchecked true if Redis may have lost events before this write, and not all stripes have checked that
-     * @param replicas the highest number of replicas that the owner has seen on {@code run}
+     * @param number rises with each reservation
+     * @param isCopied true if the writer had copies to the tier turned on, so the cluster has marked their stored
+     *     format
+     * @param isUnchecked true if Redis may have lost events in a failover, and some of the writer's stripes hadn't
+     *     reconnected yet to check that
+     * @param replicas the highest number of Redis's replicas that the writer has seen on {@code run}
+     * @param run the run of Redis to which the reservation was written
      */
     record Additions(long number, boolean isCopied, boolean isUnchecked, int replicas, String run) {
         /** Parses the fields. A damaged text yields defaults, because the start reports it elsewhere. */
@@ -66,7 +72,10 @@ record LastReservation(Additions additions, String run, long redisMs) {
         return new LastReservation(Additions.in(text), run, redisMs);
     }
 
-    /** Number of replicas that this run of Redis has had. One that is disconnected now may still be promoted. */
+    /**
+     * Number of replicas that the new owner must expect: as many as the previous one has seen, or 0 if the run has
+     * changed since. A replica that is disconnected now counts too, because it may still be promoted.
+     */
     int replicas() {
         return additions.run.equals(run) ? additions.replicas : 0;
     }
@@ -77,17 +86,25 @@ record LastReservation(Additions additions, String run, long redisMs) {
     }
 
     /**
-     * True if an earlier owner may still serve on another primary. There are three signs: the tier has a newer
-     * reservation than this Redis, the copy names another run, or the copy only announces a run. An announcement may
-     * come from a start that has failed since, so it doesn't show that the owner before has ended.
+     * True if an earlier owner may still serve on another primary. There are three signs:
+     *
+     * <ul>
+     *   <li>The tier has a newer reservation than this Redis.
+     *   <li>The copy's writer used another run of Redis.
+     *   <li>The copy has no new reservation, and only announces its writer's run ({@code moves}). That writer may have
+     *       been a start that failed while the owner before it still served elsewhere.
+     * </ul>
      */
     boolean mayHaveRival(ReservationCopy copy) {
         return copy.exists() && (isOlderThan(copy) || !copy.isOn(run) || copy.moves() > 0);
     }
 
     /**
-     * A time above the ids of all earlier owners. They copy each limit to the tier that is far ahead of Redis's clock,
-     * so that clock bounds the others.
+     * A time above the ids of all earlier owners. An owner copies each reservation to the tier whose limit is more than
+     * {@link IdReservation#LEAD_MS_MAX} (8 s) ahead of Redis's clock. So if that clock shows 12:00:00, all other limits
+     * are at most 12:00:08. The result is that time, or the copy's limit if that is later.
+     *
+     * @param nowMs the time of this machine's clock
      */
     long idsBelowMs(ReservationCopy copy, long nowMs) {
         return Math.max(copy.highMs(), Math.min(redisMs, nowMs + REDIS_LEAD_MS_MAX) + IdReservation.LEAD_MS_MAX);

@@ -28,48 +28,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a shard's reservations of ids, so that the next owner knows a bound of the assigned ids on whichever Redis it starts. Redis gets each
- * reservation with a number. The tier gets a {@link ReservationCopy} before the ids are used, if
+ * Writes a shard's id reservations to Redis, and copies a reservation to the tier if a failover could lose it. The next
+ * owner then knows a bound of the assigned ids, on whichever primary it starts. A reservation's <i>limit</i> is a time
+ * above all ids that the owner may assign. An example:
  *
- * <ul>
- *   <li>a replica lacks the reservation, or may lack its events,
- *   <li>Redis has a new run, or
- *   <li>the reservation's limit is so far ahead of Redis's clock that this clock wouldn't bound a loss.
- * </ul>
+ * <ol>
+ *   <li>Each reservation gets a rising number. Redis stores number 7, and all its replicas confirm that. No copy is
+ *       needed.
+ *   <li>A replica lags, and lacks number 8. So the tier gets a {@link ReservationCopy} of 8, before its ids are used.
+ *   <li>Primary and owner die, and that replica is promoted. The next owner finds 7 in Redis, and 8 in the tier. It
+ *       reports a gap, and begins its ids above the copy's limit ({@link CopyCheck}).
+ * </ol>
  *
- * Copies begin with {@link StoredFormat#TERMS}. Any thread; one reservation at a time.
+ * <p>A reservation is also copied if it is the first on a new run of Redis, or if its limit is far ahead of Redis's
+ * clock. Without a copy, the next owner derives its bound from that clock.
  *
- * <p>A <i>replica</i> is one of Redis. The shard has <i>left</i> a run once an owner has moved from it to another
- * primary. A stripe is <i>cut off</i> from the moment that its connection breaks until its next fence.
+ * <p>Each copy names the run of Redis that the owner uses, and the earlier runs, which the shard has <i>left</i>. After
+ * a failover, the owner <i>announces</i> the new run before it uses it: it stores a copy that repeats the last
+ * reservation with that run. An owner must not return to a run that was left, because another owner may still serve on
+ * the newer primary.
  *
- * <p>Each reservation is <i>replicated</i>, if Redis's replicas have all events, or names the run that alone has them.
- * A copy either repeats a reservation, or only <i>announces</i> that the owner has moved to a new run. A <i>term</i> is
- * an owner's time under one claim in the tier.
+ * <p>A reservation is <i>replicated</i> if Redis's replicas have all acknowledged events. Otherwise it names the run
+ * that alone has them.
+ *
+ * <p>No copies are stored until the cluster has marked {@link StoredFormat#TERMS}; see {@link #begin}. Any thread; one
+ * reservation at a time.
  */
 final class ReservationCopies implements Replicas.Witness {
     private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
 
-    /** Longest time that a reservation waits for its copy. The requests aren't cancelled. */
+    /** Longest time that a reservation waits for its copy. The requests to the tier aren't cancelled after it. */
     private static final long PATIENCE_MS = 2_000;
 
     /** Pause after a copy that has failed. */
     private static final long RETRY_MS = 500;
 
     /**
-     * Time in which the stripes reconnect to a new run. Reservations wait that long, because the next number would hide
-     * a loss until the fences show it.
+     * Longest time for which reservations are refused after a move to a new run, while stripes still reconnect. If the
+     * new run has lost events, its outdated number is at first the only sign of that for a next owner. A new
+     * reservation overwrites the number. So the stripes get this time to record the loss in their fences.
      */
     private static final long FENCES_MS = 500;
 
-    /**
-     * Maximum time by which the limit's steps shrink for a clock that is ahead. A node whose clock is a second further
-     * ahead gives up its shards.
-     */
+    /** Upper bound of {@link #clockLeadMs}. A node whose clock is a second further ahead gives up its shards. */
     private static final long CLOCK_LEAD_MS_MAX = 4_000;
 
     /**
-     * A term's reservations are numbered from its claim's number times this. So owners on two primaries never use the
-     * same number.
+     * An owner numbers its reservations from the number of its claim in the tier times this: under claim 3, from 3 *
+     * 2^30 + 1. So the owners of two claims never use the same number, even on two primaries.
      */
     private static final long NUMBERS_PER_CLAIM = 1L << 30;
 
@@ -77,16 +83,18 @@ final class ReservationCopies implements Replicas.Witness {
     private final Clock clock;
     private final LiveLog liveLog;
     private final Callable<ObjectStore> store;
+    /** Returns the claim in the tier under which the owner serves. A copy fails if a later owner has a claim. */
     private final Supplier<@Nullable Term> term;
+    /** The data directory, for temporary files. */
     private final Path data;
 
     /**
-     * In a Redis Cluster no run is refused: a slot may move back to a primary that it has left, and a replaced primary
-     * stops by itself.
+     * True for a Redis Cluster, where an owner may return to a run that the shard has left. A hash slot may move back
+     * to an earlier primary there, and a replaced primary stops by itself.
      */
     private final boolean isRedisCluster;
 
-    /** True once copies are stored in the tier. */
+    /** True once {@link #begin} has turned the copies on. */
     private volatile boolean hasBegun;
 
     /**
@@ -97,20 +105,22 @@ final class ReservationCopies implements Replicas.Witness {
     /** Time by which this machine's clock was last found ahead of Redis's. */
     private volatile long clockLeadMs;
 
+    /** The latest copy of a reservation, which may still be in progress. */
     private volatile Future<?> lastCopy = Future.succeededFuture();
 
     /** True if the last copy that was needed has failed. */
     private volatile boolean waits;
 
+    /** Null while the shard starts; see {@link #serve}. */
     private volatile @Nullable Serving serving;
 
     /** True if the last reservation says that only this Redis has the events. */
     private volatile boolean isUnreplicated;
 
     /**
-     * True if the tier has a copy of the last reservation, and that reservation is unreplicated. The next owner then
-     * detects a loss on a replica, whether or not the replica has the reservation. While a replica lags, appends wait
-     * until this is true.
+     * True if the tier has a copy of the last reservation, and that reservation is unreplicated. Only then may appends
+     * be acknowledged while replicas are missing. If a replica is promoted, the next owner suspects a loss in either
+     * case: the replica lacks the copy's number, or it has the reservation, which names the old run.
      */
     private volatile boolean isRecorded;
 
@@ -124,7 +134,7 @@ final class ReservationCopies implements Replicas.Witness {
     /** The limit of ids in that confirmed reservation. */
     private long confirmedHighMs;
 
-    /** Number of the copies that have only announced a run of Redis. */
+    /** Number of announcements so far. An announcement repeats a reservation's number, so this count orders them. */
     private long moves;
 
     /** Counts the copies, to give each its own temporary file. */
@@ -136,25 +146,34 @@ final class ReservationCopies implements Replicas.Witness {
     /** Time of the last change of that run. */
     private long movedNs;
 
-    /** True if the shard may use a run that it has left, because no earlier owner serves. */
+    /**
+     * True if the shard may use a run that it has left. That is safe after a clean stop, because no earlier owner
+     * serves. The first copy of a reservation ends the permission.
+     */
     private boolean mayReturn;
 
     /** True after {@link #last}. */
     private boolean hasEnded;
 
-    /** Number of replicas that the last reservation names. */
+    /** Number of Redis's replicas, as stored in the last reservation. The next owner expects as many. */
     private int replicasWritten;
 
     /**
-     * True if a new run may lack events that no replica had, and not all stripes have checked that yet. Each
-     * reservation carries this flag, so that the next owner suspects a loss if this one ends meanwhile. The first
-     * reservation that finds all stripes reconnected clears it.
+     * True if the owner has moved to a new run while its reservation was unreplicated. The new run may then lack
+     * events, and each stripe finds that out only when it reconnects. Reservations carry this flag meanwhile, so that
+     * the next owner suspects a loss if this one dies. The first reservation that finds all stripes reconnected clears
+     * the flag.
      */
     private boolean isUnchecked;
 
-    /** True unless the tier has a reservation that was written to this run. */
+    /** True until the tier has the copy of a reservation that was written to {@link #run}. */
     private boolean isNewRun = true;
 
+    /**
+     * The parts of the running shard.
+     *
+     * @param isCutOff true while a stripe has lost its connection to Redis, and isn't fenced yet
+     */
     private record Serving(IdReservation ids, BooleanSupplier isCutOff) {}
 
     /**
@@ -178,7 +197,9 @@ final class ReservationCopies implements Replicas.Witness {
 
     // ---- the start
 
-    /** Continues from the reservation in Redis. */
+    /**
+     * Takes the numbering, the run and the number of replicas from the reservation that the start has found in Redis.
+     */
     synchronized void follow(LastReservation found) {
         liveLog.replicas().expect(found.replicas());
         replicasWritten = found.replicas();
@@ -190,10 +211,12 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Continues from the copy in the listing that followed this owner's claim. Records the run of Redis in the tier,
-     * unless that copy has it.
+     * Raises the numbering to that of the tier's copy. Announces this owner's run of Redis if the tier has no copy yet,
+     * or if an earlier owner may still serve on another run.
      *
-     * @param isAfterStop true if no owner serves, so that the shard may return to a run that it has left
+     * @param found the reservation in Redis
+     * @param copy the tier's newest copy, as listed after this owner has stored its claim
+     * @param isAfterStop true if the last owner stopped cleanly, so that the shard may return to a run that it has left
      */
     Future<Void> follow(LastReservation found, ReservationCopy copy, Term ours, boolean isAfterStop) {
         synchronized (this) {
@@ -206,7 +229,10 @@ final class ReservationCopies implements Replicas.Witness {
         return hasBegun && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
     }
 
-    /** Turns the copies on. Call it once the cluster has their format. */
+    /**
+     * Turns the copies on, and has the live log report its counts of replicas here. Call it once the cluster has marked
+     * the copies' stored format.
+     */
     void begin() {
         hasBegun = true;
         liveLog.replicas().reportTo(this);
@@ -225,7 +251,7 @@ final class ReservationCopies implements Replicas.Witness {
         return hasBegun;
     }
 
-    /** From now on, appends wait for a copy, and a reservation is written again once it is outdated. */
+    /** Called when the shard begins to serve. From now on, {@link #allowsAppends} and {@link #counted} take effect. */
     void serve(IdReservation ids, BooleanSupplier isCutOff) {
         serving = new Serving(ids, isCutOff);
     }
@@ -250,7 +276,7 @@ final class ReservationCopies implements Replicas.Witness {
         return moved.onSuccess(stored -> noteMove());
     }
 
-    /** True if the shard has left the run that the owner uses. */
+    /** True if the tier's newest copy forbids this owner's run of Redis, because the shard has left that run. */
     synchronized boolean isRefusedBy(ReservationCopy newest) {
         return !isRedisCluster && newest.hasMovedFrom(run);
     }
@@ -260,8 +286,8 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Stores a copy that only records the run. It repeats a number that Redis has confirmed, so a Redis that has lost
-     * nothing shows no loss, and needs no write.
+     * Stores a copy that only records the run. The copy repeats a number that Redis has confirmed. So a new primary
+     * that has lost nothing doesn't look older than the copy, and needs no write first.
      */
     private synchronized Future<Void> announce(Term ours) {
         return copy(ours, confirmedNumber, ++moves, confirmedHighMs);
@@ -277,8 +303,9 @@ final class ReservationCopies implements Replicas.Witness {
     // ---- reservations
 
     /**
-     * The text of the last reservation, for a hand-over. Further reservations are refused: one could overtake this one
-     * in Redis, and its copy would then look like a loss.
+     * Numbers the last reservation, for a hand-over, and refuses all further ones. A further one could reach Redis
+     * first, and be overwritten by this one. Its copy in the tier would then have a higher number than Redis, which
+     * looks like a loss.
      */
     synchronized String last(String text) {
         hasEnded = true;
@@ -295,9 +322,11 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Writes a reservation, and completes when its ids may be used. Call it only once the copies have begun.
+     * Writes a reservation to Redis, and to the tier if necessary. Completes when its ids may be used. Call it only
+     * once the copies have begun.
      *
-     * @param mayCreate see {@link LiveLog#reserveAndCount}
+     * @param text the same reservation, as in its file
+     * @param mayCreate true to write it even if Redis has no reservation; false to only replace one
      * @param onWritten runs when Redis has the reservation
      */
     Future<Void> write(Reservation reservation, String text, boolean mayCreate, Runnable onWritten) {
@@ -311,7 +340,8 @@ final class ReservationCopies implements Replicas.Witness {
             numbered = numbered(text);
             written = number;
         }
-        // A replicated reservation ends the tier's record that only this Redis has the events.
+        // This reservation tells the next owner that the replicas have all events. So stop allowing appends without
+        // replicas before it is sent.
         if (isReplicated) {
             isRecorded = false;
         }
@@ -358,8 +388,11 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Copies a reservation to the tier if necessary; true if it did. No further copy begins while one hangs, so that
-     * they don't pile up.
+     * Copies a reservation that Redis has confirmed to the tier, if {@code isNeeded} or if the run is new. Returns true
+     * if it did. While an earlier copy hangs, the new one fails, so that requests don't pile up.
+     *
+     * @param written the reservation's number
+     * @param highMs its limit
      */
     private synchronized Future<Boolean> copyIf(boolean isNeeded, long written, long highMs) {
         confirmedNumber = written;
@@ -400,7 +433,12 @@ final class ReservationCopies implements Replicas.Witness {
         return true;
     }
 
-    /** Stores a copy. The caller holds this object's lock, so that copies are ordered as their runs are. */
+    /**
+     * Stores a copy. The caller holds this object's lock, so that copies are ordered as their runs are.
+     *
+     * @param ofNumber the reservation's number
+     * @param ofMoves the announcement's count; 0 for the copy of a new reservation
+     */
     private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
         String present = run;
         boolean isAnyRunFit = mayReturn || isRedisCluster;
@@ -460,8 +498,8 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Writes are always allowed during the start, which acknowledges nothing, and writes to Redis before its first
-     * reservation.
+     * True if appends may be acknowledged while replicas are missing; see {@link #isRecorded}. Always true during the
+     * start, which must write to Redis before its first reservation, and acknowledges no events.
      */
     @Override
     public boolean allowsAppends() {

@@ -11,8 +11,12 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Creates the Redis keys of streams that were restored after a clean stop, or with an accepted loss. Only the first
- * owner knows that no gap is due, and the next would treat a missing key as a loss.
+ * Creates the Redis keys of restored streams whose readers must get no gap. A stripe that opens without its key usually
+ * reports a loss. That would be wrong in two cases: the tier has the marker of a clean stop, or the operator has
+ * restored a backup with {@code --accept-loss}.
+ *
+ * <p>Only the first start after the restore knows of these cases. So that start creates all keys at once, also for
+ * streams that it never opens.
  */
 final class RestoredKeys {
     /** Number of streams whose keys are created concurrently. */
@@ -40,6 +44,10 @@ final class RestoredKeys {
         return done;
     }
 
+    /**
+     * False for the shared queue, which has no live log, and for an adopted stream, whose key belongs to another
+     * program.
+     */
     private static boolean hasKeys(StreamId stream) {
         return !stream.name().isShared() && !stream.generation().isAdopted();
     }

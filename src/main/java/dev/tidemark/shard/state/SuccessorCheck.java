@@ -16,9 +16,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the tier whether a shard has had a later owner, after a change of Redis or while a replica lags. Any thread. */
+/**
+ * Builds the check by which a shard's owner finds out from the tier whether it has a <i>successor</i>, a later owner.
+ * The live log runs the check after a restart or failover of Redis, and while a replica lags. Any thread.
+ *
+ * <p>For example, owner A is paused, and B takes the shard over. Redis then fails over to a replica that still has A's
+ * claim. When A resumes, Redis shows nothing of B, and A would assign the ordinals of B's events again. But B has
+ * stored a claim in the tier too, so A finds that claim and stops.
+ */
 final class SuccessorCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SuccessorCheck.class);
+    /** Name of the worker pool for these checks, and for the copies of reservations. */
     static final String WORKERS = "tidemark-tier-claims";
 
     /** Longest wait for the tier with {@code cluster.unsafe_takeover}. */
@@ -27,10 +35,11 @@ final class SuccessorCheck {
     private SuccessorCheck() {}
 
     /**
-     * A check that waits for a listing. A timeout or a failure doesn't rule out a successor.
+     * The usual check, which waits until the tier has listed its claims. The check fails if the tier does, because a
+     * successor can't be ruled out then.
      *
-     * @param term returns null until the owner may serve
-     * @param moves see {@link PrefixOwner.Witness#moveTo}
+     * @param term returns the claim in the tier under which the owner serves; null until the owner may serve
+     * @param moves records in the tier that the owner continues on the given run of Redis, before that run is used
      */
     static PrefixOwner.Witness strict(
             Vertx vertx,
@@ -44,8 +53,9 @@ final class SuccessorCheck {
                 if (ours != null) {
                     return ask(vertx, () -> ours.isOver(store.call()));
                 }
-                // Without a change, the start lists the tier after its claim, or continues a term whose replicas don't
-                // lag.
+                // The owner is still starting, and has no claim to compare with. If Redis has changed meanwhile, the
+                // check fails. Otherwise the take-over itself rules out a successor: it lists the tier after storing
+                // its claim, and skips that only if no replica lags.
                 return hasChanged
                         ? Future.failedFuture(new LiveLogException(
                                 LiveLogException.Kind.NOT_NOW, "Redis has changed during the start"))
@@ -60,9 +70,10 @@ final class SuccessorCheck {
     }
 
     /**
-     * A check that reports no successor if the tier is unreachable or slow, for {@code cluster.unsafe_takeover}.
+     * The check for {@code cluster.unsafe_takeover}. It asks the tier only after a change of Redis, and reports no
+     * successor if the tier is unreachable or slow.
      *
-     * @param hasSuccessor blocks
+     * @param hasSuccessor lists the tier's claims; blocks
      */
     static PrefixOwner.Witness lenient(Vertx vertx, Callable<Boolean> hasSuccessor) {
         return hasChanged -> hasChanged

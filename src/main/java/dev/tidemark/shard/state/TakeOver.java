@@ -57,27 +57,51 @@ import org.jspecify.annotations.Nullable;
 /**
  * Takes a cluster's shard over from its previous owner, and fills a new data directory. The tier has the archived
  * events, and Redis has everything else: the newest events, the streams that the tier doesn't know yet, current
- * settings, tombstones, and the previous owner's id reservation.
+ * settings, tombstones, and the previous owner's id reservation. The node calls three methods:
+ *
+ * <ol>
+ *   <li>{@link #prepare} is optional. It copies the archives from the tier in advance, while the previous owner still
+ *       serves. This is the <i>preparation</i>.
+ *   <li>{@link #open} claims the shard's key prefix in Redis, which shuts the previous owner out. It then stores a
+ *       claim in the tier too, because Redis may forget the first one. Last, it restores the archives, and adds the
+ *       records that only Redis has. {@link Succession} decides the order of these steps, and {@link Claiming}
+ *       implements them.
+ *   <li>{@link #finish} makes sure that Redis has this owner's epoch, once the shard has started.
+ * </ol>
+ *
+ * <p>Two shortcuts spare clients the wait for the tier. Both need the previous owner's voucher.
+ *
+ * <ul>
+ *   <li>If the previous owner has stopped or died, this one needn't wait for its own claim in the tier. It <i>continues
+ *       the term</i>, which means that it serves under the previous owner's claim ({@link TermNote}).
+ *   <li>If a restore would take long, this owner restores nothing, and becomes an interim owner. It serves from the
+ *       <i>ends</i>, the summaries of the streams' archives that each owner keeps in Redis.
+ * </ul>
+ *
+ * <p>The take-over usually fails on a primary of Redis that the shard has <i>left</i>, which means that an earlier
+ * owner has moved from there to another primary ({@link CopyCheck}).
  *
  * <p>Only a tombstone deletes a stream, in Redis or in the tier. A stream that Redis doesn't know stays, because Redis
  * may have lost its data.
- *
- * <p>{@link Succession} has the order of the steps. The owner claims the shard twice: in Redis, by taking the key
- * prefix, and in the tier, by storing a numbered object. The <i>ends</i> are summaries of the streams' archives that
- * each owner keeps in Redis, for an interim successor.
  */
 public final class TakeOver {
 
     /** All owners of a shard use this generation for its shared queue, so that a tier never has two queues. */
     private static final Generation QUEUE = new Generation(1);
 
-    /** Longest wait for the claim in the tier, if an interim owner could serve. */
+    /** Longest wait for the claim in the tier before this owner becomes an interim one, if it can. */
     private static final long TIER_PATIENCE_MS = 1_000;
 
-    /** Maximum number of streams whose archives are fetched while clients wait, if an interim owner could serve. */
+    /**
+     * Number of streams above which this owner becomes an interim one, if it can, because a restore would keep clients
+     * waiting.
+     */
     private static final int FETCHED_MAX = 100;
 
-    /** Number of idle streams that take as long to fetch as one stream that may have a folder. */
+    /**
+     * Number of ends that count as one stream towards {@link #FETCHED_MAX}. Redis shows an idle stream only by its end.
+     * So many idle streams take as long to restore as one stream that may have a folder.
+     */
     private static final int IDLE_PER_FOLDER = 20;
 
     private final Vertx vertx;
@@ -89,7 +113,10 @@ public final class TakeOver {
     private final Function<String, Future<Boolean>> refuses;
     private final ClaimWait wait;
 
-    /** Null until this owner may serve. With {@code cluster.unsafe_takeover}, null until it has a claim. */
+    /**
+     * The claim in the tier under which this owner serves: its own, or the previous owner's. Null until this owner may
+     * serve. With {@code cluster.unsafe_takeover}, null until it has its own claim.
+     */
     private volatile @Nullable Term term;
 
     // Each of these is created by the first step that needs it. The steps never overlap.
@@ -103,11 +130,13 @@ public final class TakeOver {
     private volatile SharedFiles.@Nullable Opened early;
 
     /**
-     * Created by {@link #open}. A pool from {@link #prepare} would close with the interim owner's deployment, and drop
-     * the queue's writes.
+     * Runs the writes of the shared queue. {@link #open} creates this pool, even if {@link #prepare} has opened the
+     * queue. A pool that was created during the preparation would close with the interim owner's deployment, and drop
+     * the writes.
      */
     private volatile @Nullable Executor writer;
 
+    /** The steps of {@link #open} and their results; null before that call. */
     private volatile @Nullable Claiming claimed;
 
     /** True if the previous owner is an interim one. */
@@ -172,13 +201,17 @@ public final class TakeOver {
                 .compose(claims -> vertx.executeBlocking(() -> state(data, claiming, claims, formats)));
     }
 
+    /** Builds the shard's state from the results of the finished steps. Blocks. */
     private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
-        // Only an owner that finds no reservation in Redis may create one. Later writes only replace it, so that a loss
-        // of all of Redis's data stays visible.
+        // This owner may create the reservation in Redis only if it has found none. Otherwise it only replaces the
+        // stored one. If Redis later loses all its data, the reservation thus stays missing, and shows that loss to the
+        // next owner.
         AtomicBoolean mayCreate = new AtomicBoolean(claiming.reserved.result().isEmpty());
         ReservationCopies copies = claiming.copies;
+        // The tier may get copies of the reservation only once the cluster has marked their stored format. The running
+        // shard calls this periodically, because a node of an older version can delay that.
         Supplier<Future<Void>> beginCopies = () -> copies.hasBegun() || ownership.isUnsafe()
                 ? Future.succeededFuture()
                 : formats.begin(StoredFormat.TERMS).onSuccess(begun -> copies.beginWhileServing());
@@ -230,8 +263,9 @@ public final class TakeOver {
     }
 
     /**
-     * Stores this owner's epoch in Redis, as the last step before the shard serves. Until then, the next owner sees any
-     * loss that this start has seen.
+     * Stores this owner's epoch in Redis, unless an earlier step has done so. Call it last, before the shard serves. If
+     * Redis has forgotten an owner, its epoch is lower than the tier's, and that difference shows the loss. So the old
+     * epoch must stay until this start has recorded the loss, in case the start fails.
      */
     public Future<?> finish() {
         return Objects.requireNonNull(claimed).noteEpoch();
@@ -254,17 +288,22 @@ public final class TakeOver {
         return wait.waits() || (claiming != null && (claiming.liveLog.waitsForTier() || claiming.copies.waits()));
     }
 
-    /** True if the tier has shown that the shard has left this run of Redis. An interim owner may learn that while it serves. Any thread. */
+    /**
+     * True if the tier shows that an earlier owner has moved the shard from this run of Redis to another primary. An
+     * interim owner may learn that only while it serves. Any thread.
+     */
     public boolean isOnLeftRun() {
         Claiming claiming = claimed;
         return claiming != null && claiming.check.isOnLeftRun();
     }
 
+    /** True if the streams that were restored from the tier include a shared queue. */
     private boolean hasQueue() {
         return Objects.requireNonNull(restore).records().stream()
                 .anyMatch(record -> record.id().name().isShared());
     }
 
+    /** Opens the shard's shared queue in the data directory. Blocks. */
     private SharedFiles.Opened queue(DataDirectory data) throws IOException {
         Executor ofOwner = task -> Objects.requireNonNull(writer).execute(task);
         return new SharedFiles(data, new StreamRecords(data.archive(), machine.disk()), archive(data))
@@ -272,8 +311,10 @@ public final class TakeOver {
     }
 
     /**
-     * The shard's live log. All owners of a shard use the same id for it, because the streams don't belong to their
-     * data directories.
+     * Creates the shard's live log. Its <i>witness</i> checks the tier for a later owner whenever Redis has changed.
+     *
+     * <p>A single server claims the prefix under the id of its data directory, and a claim under another id clears the
+     * registry. Each owner of a shard has a new directory, so they all use the fixed id "shard".
      */
     private LiveLog liveLog(DataDirectory data) {
         PrefixOwner.Witness witness = ownership.isUnsafe()
@@ -306,7 +347,11 @@ public final class TakeOver {
         return underWay == null ? 0 : underWay.steps();
     }
 
-    /** Restores the tier's streams to the data directory. A second call writes only those that have changed. */
+    /**
+     * Restores the tier's streams to the data directory. A second call writes only those that have changed.
+     *
+     * @param present maps a record in the tier, which may be outdated, to the stream's current one
+     */
     private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
         Restore same = Objects.requireNonNullElseGet(
                 restore, () -> TierStart.restore(url(), machine.store(url()), machine.clock()));
@@ -331,7 +376,11 @@ public final class TakeOver {
                 + ", where the archive of this shard was; perhaps its disk isn't mounted");
     }
 
-    /** Implements the steps of a {@link Succession}, and keeps the result of each for the later ones. */
+    /**
+     * Implements the steps of a {@link Succession}, and keeps the result of each for the later ones.
+     * {@link Succession.Ports} describes each step. A future in a field has the value {@link #notAsked} until its step
+     * runs.
+     */
     private final class Claiming implements Succession.Ports {
         private final DataDirectory data;
         private final LiveLog liveLog;
@@ -344,36 +393,45 @@ public final class TakeOver {
         /** The text of the id reservation in Redis; empty if there is none. */
         private volatile Future<String> reserved = notAsked();
 
+        /** This owner's access to the claims in the tier. Each attempt to claim the tier creates a new one. */
         private volatile Future<TierOwner> owner = notAsked();
 
         /** The name of the tier's newest claim, as {@link #seeTierOwner} has listed it. */
         private volatile String seen = "";
 
-        /** The epoch of the last claim of another owner; negative before the first listing. */
+        /** The shard's epoch in the tier's newest claim of another owner; negative before the first listing. */
         private volatile long epochSeen = -1;
 
         /** The previous owner's marker of a clean stop; null unless it matches the restored archives. */
         private volatile @Nullable StopMark mark;
 
+        /** The young streams, after {@link #restore}; null for an interim owner. */
         private volatile OpenedState.@Nullable Young young;
+        /** The streams with folders, after {@link #restore}; null for an interim owner. */
         private volatile StreamRecords.@Nullable Listing folders;
 
+        /** True if other nodes know that Redis may have lost events of this shard. */
         private final boolean doubted;
+        /** Reads and replaces the voucher in Redis. */
         private final TrustMarker voucher;
 
         /** The previous owner's voucher; empty if there is none, or if Redis can't be trusted. */
         private volatile Future<Optional<TrustMarker.Left>> vouched = notAsked();
 
+        /** The write of this owner's epoch to Redis. */
         private volatile Future<?> epochNoted = notAsked();
 
         /** The streams' ends in Redis; empty if this owner won't be an interim one. */
         private volatile Future<Map<String, String>> ends = notAsked();
 
+        /** The latest attempt to claim the tier. Its result is {@link #epochSeen}. */
         private volatile Future<Long> tierClaim = notAsked();
+        /** Null unless {@link #isInterim} has decided that this owner is an interim one. */
         private volatile @Nullable Interim interim;
 
         private final ReservationCopies copies;
         private final CopyCheck check;
+        /** Completes when {@link #check} has the reservation from Redis, and can compare the tier's copy with it. */
         private volatile Future<?> reservationRead = notAsked();
 
         Claiming(DataDirectory data, LiveLog liveLog, boolean doubted) {
@@ -442,8 +500,8 @@ public final class TakeOver {
         }
 
         /**
-         * True if the preparation's copy is nearly current. A shared queue changes all the time, so its copy is
-         * outdated unless the old owner was an interim one.
+         * True if a preparation has run, and its copy of the archives is nearly current. A shared queue changes all the
+         * time, so its copy is outdated unless the previous owner was an interim one, which uploads nothing.
          */
         private boolean isPrepared() {
             return connected != null && (followsInterim || !hasQueue());
@@ -458,8 +516,9 @@ public final class TakeOver {
         }
 
         /**
-         * Withdraws the voucher if the shard has moved from this run of Redis to another primary. No further owner then
-         * continues the term here before it has checked the tier.
+         * Passes on the failure of a claim in the tier. If the cause is that the shard has moved from this run of Redis
+         * to another primary, withdraws the voucher first. With the voucher, the next owner on this outdated Redis
+         * could serve without checking the tier.
          */
         private Future<Long> endTermIfLeft(Throwable failure) {
             return (check.isOnLeftRun() ? voucher.withdraw() : Future.succeededFuture())
@@ -468,11 +527,12 @@ public final class TakeOver {
 
         @Override
         public Future<?> continueTerm() {
-            // Serving without an own claim in the tier needs three things: no sign of a loss, a voucher that names the
-            // last owner's term, and proof that this owner has ended.
+            // Serving under the previous owner's claim in the tier needs four things: no sign of a loss, no sign that
+            // this primary was replaced, a voucher that names the term, and proof that the previous owner has ended.
             if (check.seesLoss()) {
                 return Future.failedFuture("Redis may have lost events");
             }
+            // With cluster.unsafe_takeover, a voucher is enough, and the owner serves without a term.
             if (vouched.result().isPresent() && ownership.isUnsafe()) {
                 return Future.succeededFuture();
             }
@@ -498,7 +558,8 @@ public final class TakeOver {
 
         @Override
         public Future<?> waitForTier(Future<?> claim) {
-            // Only a start with a voucher keeps waiting. Without one, a new start elsewhere loses nothing.
+            // Only a start that has a voucher, and still has the prefix, retries after a failure of the tier. Any other
+            // gives up at once, because a new start on another node would be no worse off.
             return wait.next(claim, vouched.result().isPresent() && !liveLog.isFenced());
         }
 
@@ -646,19 +707,24 @@ public final class TakeOver {
         return records;
     }
 
-    /** Opens the shared queue, and writes the records that didn't come from the tier. The start finishes the removal of those that are tombstones. */
+    /**
+     * Completes a restore: opens the shared queue, and writes the records that only Redis has. Tombstones among them
+     * are written too, and the running shard finishes those deletions later. Blocks.
+     */
     private OpenedState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
         SharedFiles.Opened read = early;
-        // Reuse the queue that the preparation has opened. If the queue was restored anew since, its index folder, the
-        // second of own(), is gone, and the queue must be opened again.
+        // Reuse the queue that the preparation has opened. own() has the records of the queue's two folders: its
+        // entries and, at 1, its index. If the queue was restored anew since the preparation, the index is gone, and
+        // the queue must be opened again.
         SharedFiles.Opened shared = read != null
                         && Files.exists(Archive.folderOf(
                                 data.archive(), read.own().get(1).id()))
                 ? read
                 : queue(data);
-        // The queue may take new streams if the tier had one, because the cluster has its format then.
+        // A queue may take new streams only once the cluster has marked its stored format. A queue in the tier proves
+        // that.
         shared.queue().admit(hasQueue());
         QueueCatchUp queue = new QueueCatchUp(shared.queue());
         Set<StreamId> withFolders = restored.stream().map(StreamRecord::id).collect(Collectors.toSet());
@@ -668,7 +734,8 @@ public final class TakeOver {
                 known.rest(stream -> withFolders.contains(stream) || queue.knows(stream), machine.store(url())));
         known.all().stream().filter(record -> queue.knows(record.id())).forEach(rest::add);
         queue.catchUp(rest, options.streams().defaults()).forEach(folders::create);
-        // The claims show whether Redis has lost data, so the queue needn't be in the registry.
+        // Count the queue itself as registered. A single server concludes from an unregistered queue that Redis has
+        // lost its data. In a cluster, the claims show that instead.
         Set<Generation> registered = Stream.concat(shared.own().stream(), known.all().stream())
                 .map(record -> record.id().generation())
                 .collect(Collectors.toSet());

@@ -5,17 +5,30 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The text at the end of a voucher. It names the last owner that was permitted to serve, and that owner's term. The
- * next owner may continue the term if that owner has ended. An <i>heir</i> is a server that has continued the term
- * already.
+ * The note at the end of a voucher, by which a shard's next owner can serve even while the tier is unreachable.
+ *
+ * <p>A new owner must usually store a claim in the tier before it serves, so that the previous owner can find out that
+ * it was replaced. That claim begins a <i>term</i>. But a previous owner that has stopped or died needn't find out
+ * anything. The new owner may then serve at once under the old claim, and store its own in the background. This is
+ * called <i>continuing the term</i>, and the new owner is an <i>heir</i> of the term.
+ *
+ * <p>The note has the two things that the new owner needs for that: the address at which to check that the previous
+ * owner is dead, and that owner's term. Its words are separated by spaces:
  *
  * <pre>
  *   &lt;cluster.url&gt; &lt;name of the claim&gt; &lt;heir&gt;…
  * </pre>
  *
- * @param url refuses connections once that owner's process has ended
+ * <p>For example, A stores claim 7, and writes the note "url-of-A claim-7". A is killed, and B finds that A's port
+ * refuses connections. B serves under claim 7, and writes "url-of-B claim-7 B". If B is killed too, C continues the
+ * same term. C then knows from the note that a claim of B in the tier is no sign of a later owner.
+ *
+ * @param url the address of the last owner that was permitted to serve; it refuses connections once that process has
+ *     ended
+ * @param term the claim under which that owner served, and the heirs so far
  */
 record TermNote(String url, Term term) {
+    /** Parses a note. Empty if the text names no term, as in the voucher of an older version. */
     static Optional<TermNote> parse(String text) {
         List<String> words = List.of(text.split(" ", -1));
         return words.size() < 2

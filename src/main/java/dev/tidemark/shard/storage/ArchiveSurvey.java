@@ -28,8 +28,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks streams in the background, even if nobody uses them: detects missing files, and folds the events that killed
- * processes have left in Redis. No round waits for the reading of files' headers ({@link Archive#heads}); a folder with
- * unread headers is checked again once a second. One event loop; the checks run on workers.
+ * processes have left in Redis. One event loop; the checks run on workers.
+ *
+ * <p>A folder's check reads the headers of its files, and all checks share a budget of headers per second
+ * ({@link Archive#heads}). A check doesn't wait if the budget is used up. It stays <i>unfinished</i>, and is continued
+ * once a second.
  */
 final class ArchiveSurvey implements StartupFolds.Ports {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveSurvey.class);
@@ -203,7 +206,10 @@ final class ArchiveSurvey implements StartupFolds.Ports {
 
     // ---- for events that killed processes left in Redis
 
-    /** Folds at once. Few of these folds run at a time, so they must not wait for a round of the shared queue. */
+    /**
+     * Folds at once, without the pause in which the shared queue gathers folds for one fsync. Only a few of these folds
+     * run at a time, so that pause would slow them down.
+     */
     @Override
     public Future<?> fold(LiveStream stream) {
         return fold.foldAll(stream);

@@ -37,7 +37,9 @@ public final class ClusterStorage extends TieredStorage {
     private final RedisRecords records;
     private final RegistryResync registryResync;
     private final EndWriter ends;
+    /** Keeps each journal in Redis from its newest snapshot on, so that an interim owner can load the groups. */
     private final JournalHolds holds;
+
     private final TierRules rules;
 
     /**
@@ -71,15 +73,18 @@ public final class ClusterStorage extends TieredStorage {
 
     @Override
     public ArchiveReader reader(LiveStream stream) {
+        // The last argument limits the watermark that clients see to the one that an interim owner would show.
         return tier.over(archive(stream.id()), stream, ends::shown);
     }
 
+    /** Waits for the upload, and then tries to write the stream's end, so that clients see the new watermark. */
     @Override
     Future<Void> keepFolded(LiveStream stream, Position through) {
         return tier.awaitUpload(stream, through)
                 .compose(kept -> ends.catchUp((KeeperStream) stream).otherwiseEmpty());
     }
 
+    /** Schedules a write of the stream's end. The uploaded events may be trimmed only after that write. */
     @Override
     void uploaded(KeeperStream stream) {
         ends.copied(stream);
@@ -138,9 +143,10 @@ public final class ClusterStorage extends TieredStorage {
     // ---- start
 
     /**
-     * Waits for the tier, because no watermark can be shown before that. After the first upload, the next owner can
-     * also distinguish an empty tier from one whose disk isn't mounted. The store isn't tested here, because the node
-     * has done that for all its shards.
+     * Waits for a first round of uploads, and fails if the tier is unreachable, because no watermark can be shown
+     * without the tier. That round also lets the next owner distinguish a tier without streams from one whose disk
+     * isn't mounted. Unlike a single server, the shard doesn't test which requests the store supports, because the node
+     * has done that.
      */
     @Override
     public Future<?> firstListing() {
@@ -203,8 +209,9 @@ public final class ClusterStorage extends TieredStorage {
     public Future<?> save(long timeoutMs) {
         return foldRemaining(timeoutMs)
                 .andThen(folded -> nameWindows())
-                // No interim owner may follow the marker of a clean stop: it would accept events before its claim
-                // invalidates the marker.
+                // The marker of a clean stop will say that the tier has all events, until the next owner's claim
+                // replaces it. An interim owner could accept events before its claim is stored. So withdraw the
+                // voucher, without which there is no interim owner.
                 .compose(folded -> stopsInOrder && stop.hasCopied()
                         ? VertxContexts.timeout(ends.withdraw(), CONFIRM_MS)
                         : Future.<Void>succeededFuture())

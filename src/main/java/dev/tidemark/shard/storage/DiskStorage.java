@@ -48,9 +48,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The storage of a single server: the fold, and archives in the data directory. An event counts as durable once it is
- * folded.
+ * folded. A direct stream's archive is its folder, and a young stream's ends in the shared queue. {@link #store} hides
+ * that difference from the rest of the shard.
  *
- * <p>A {@link SafeMark} returns a position for each stream, above which events must be kept.
+ * <p>{@link TieredStorage} and {@link ClusterStorage} extend this class, and override the package-private rules below.
+ * Several rules return a {@link SafeMark}: for each stream, a position above which events must be kept. Without a tier,
+ * these marks set no limit.
  */
 public class DiskStorage implements Storage {
     private static final Logger LOG = LoggerFactory.getLogger(DiskStorage.class);
@@ -64,19 +67,25 @@ public class DiskStorage implements Storage {
     final Dependencies dependencies;
     final YoungQueue young;
     final FoldWorkers fold;
+    /** The records and archives in the streams' own folders. */
     final ArchiveStreamStore folders;
+    /** The records and archives of all streams, whether in {@link #folders} or in the shared queue. */
     final StreamStore store;
 
-    /** Null if Redis is external. */
+    /**
+     * Has the server's own Redis rewrite its append-only file, to remove deleted and erased events. Null if Redis is
+     * external.
+     */
     private final @Nullable AofScrubber scrubber;
 
     // Null until attach is called.
     private volatile @Nullable StreamDirectory streams;
     private volatile @Nullable RetentionVerticle retention;
 
+    /** True once {@link #beginWork} has run, so that the start has succeeded. */
     private volatile boolean hasRun;
 
-    /** True once the last fold has left nothing, in a shard whose start had succeeded. */
+    /** True if {@link #close} may record a clean stop: the start had succeeded, and the last fold has left nothing. */
     volatile boolean stopsInOrder;
 
     @SuppressWarnings("this-escape") // the fold and the store call back only after the start
@@ -182,7 +191,8 @@ public class DiskStorage implements Storage {
 
     /** Runs the folds of a stop. True if they have left nothing. */
     Future<Boolean> foldLast(LastFold last, long timeoutMs) {
-        // Events of closed streams can wait in Redis only if their loss would be noticed.
+        // A stream that this process never opened may have unfolded events from a killed one. These can stay in Redis
+        // only if the stored acknowledgements would reveal their loss.
         return dependencies.ids().mayLackAcknowledgements()
                 ? last.ofAllStreams(timeoutMs)
                 : last.ofOpenStreams(timeoutMs);
@@ -339,12 +349,14 @@ public class DiskStorage implements Storage {
         return new ShardErasureTargets(this, dependencies, store, scrubber);
     }
 
+    /** Called once a deleted stream's live log and archive are gone. */
     private void removed(StreamId stream, int stripes) {
         leftRedis();
         dependencies.ids().removed(stream, stripes);
         settleTombstone(stream, stripes);
     }
 
+    /** Reports that a deleted stream's keys are gone from Redis, whose append-only file still has the events. */
     private void leftRedis() {
         if (scrubber != null) {
             scrubber.deleted();
@@ -474,7 +486,7 @@ public class DiskStorage implements Storage {
         LastFold last = new LastFold(dependencies, streams().view(), fold, store);
         return last.quiet()
                 .compose(quiet -> foldLast(last, timeoutMs))
-                // In a Redis that has gone back, closed streams only seem to have nothing left.
+                // If Redis was replaced by an older copy, unopened streams only seem to have no unfolded events.
                 .compose(all -> all
                         ? dependencies.ids().isRedisOlder().map(older -> !older).otherwise(false)
                         : Future.succeededFuture(false))

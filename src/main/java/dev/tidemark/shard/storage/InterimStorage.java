@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The storage of an interim owner, which knows only the <i>end</i> of each archive, a summary that the previous owner
- * has stored in Redis. It folds, uploads and trims nothing, and can save nothing at a stop. If Redis has lost events,
- * their stripe's reconnect sets the Redis key's last id to one that looks like an entry that is gone. This <i>fence</i>
+ * has stored in Redis. It folds, uploads and trims nothing, and can save nothing at a stop. Operations that need an
+ * archive fail with a retryable error.
+ *
+ * <p>If Redis loses events meanwhile, this owner can't upload them. The stripe's fence in Redis then has the form that
  * shows the loss to the next owner.
  */
 public final class InterimStorage implements Storage {
@@ -55,7 +57,9 @@ public final class InterimStorage implements Storage {
         this.interim = interim;
         wait = new TierWait(dependencies.vertx());
         Supplier<StreamDirectory> attached = () -> Objects.requireNonNull(streams);
-        // The next owner finds the tombstones in Redis, and removes their streams from the tier.
+        // A removal does nothing in the tier: the next owner finds the tombstone in Redis, and removes the stream
+        // there. So a stream counts as still leaving the tier for as long as Redis has its tombstone (the last
+        // argument).
         records = new RedisRecords(
                 dependencies,
                 interim,

@@ -92,8 +92,8 @@ public final class LastFold {
     }
 
     /**
-     * True if a stop after these streams' folds may count as clean. It may not if only Redis shows a loss, because a
-     * loss that no event follows isn't archived.
+     * True if a stop after these streams' folds may count as clean. The archive records a loss only with the next
+     * event. So a loss at a stream's end may show only in Redis, and the stop isn't clean then.
      */
     public static boolean mayStopInOrder(Collection<? extends LiveStream> folded) {
         return folded.stream().noneMatch(LiveStream::needsRedisForLoss);

@@ -38,7 +38,11 @@ final class RedisRecords implements RecordStore {
      */
     private final Map<StreamId, String> tombstones = new ConcurrentHashMap<>();
 
-    /** @param afterRemoval adds the tier's part to the removal of a stream from this node */
+    /**
+     * @param local this node's own records, which change after Redis
+     * @param afterRemoval gets a record and its removal from this node, and adds the removal from the tier
+     * @param isLeavingTier true while a deleted stream's removal from the tier is unfinished
+     */
     RedisRecords(
             Storage.Dependencies dependencies,
             RecordStore local,
@@ -63,11 +67,12 @@ final class RedisRecords implements RecordStore {
     }
 
     /**
-     * Refuses to recreate a member whose removal hasn't ended, because the rest of that removal would hit the new one.
-     * A head recreates its members if Redis has lost its deletion.
+     * Refuses to recreate a member of a spread stream whose removal hasn't ended, because the rest of that removal
+     * would hit the new member. This can happen if Redis has lost the deletion of the head, which then recreates its
+     * missing members.
      */
     private Future<Void> checkRemoved(StreamRecord member) {
-        // Only a member that replaces a lost one has this time.
+        // madeAnewMs() is 0 unless the member replaces a lost one.
         if (member.madeAnewMs() == 0) {
             return Future.succeededFuture();
         }
@@ -127,7 +132,10 @@ final class RedisRecords implements RecordStore {
         tombstones.put(tombstone.id(), RecordText.file(tombstone));
     }
 
-    /** Stores this owner's tombstones once more. One that is dropped meanwhile may stay, and the next owner drops it again. */
+    /**
+     * Writes this owner's tombstones to Redis again, which may have lost them. A tombstone that is dropped during this
+     * call may come back. That is harmless, because the next owner drops it again.
+     */
     Future<?> buryAgain() {
         return Future.join(tombstones.entrySet().stream()
                 .map(one -> liveLog.storeTombstone(one.getKey(), one.getValue()))

@@ -48,15 +48,21 @@ public class TieredStorage extends DiskStorage {
     public static final long FIRST_LOOK_MS = 5_000;
 
     final TierSync tier;
+    /** Uploads the remaining events at a stop, and writes the marker of a clean stop to the tier. */
     final TierStop stop;
+
     private final TierRules rules;
 
     /**
-     * The newest format of the journals' records. No other record can need a format above {@code StoredFormat.STREAMS}.
+     * The newest stored format that a journal's record needs, which the uploader asks for. Only journals are watched
+     * for this, because no other record can need a format above {@code StoredFormat.STREAMS}.
      */
     private final AtomicInteger recordsFormat = new AtomicInteger(1);
 
-    /** Null until the streams are attached. */
+    /**
+     * Chooses the streams that a round of uploads checks: the changed ones, and some others. Null before
+     * {@link #attach}.
+     */
     private volatile @Nullable StreamVisits visits;
 
     /** Young streams whose trims wait for the next upload of the shared queue. Guarded by itself. */
@@ -253,6 +259,7 @@ public class TieredStorage extends DiskStorage {
         return stop.hasLeftMark();
     }
 
+    /** The uploader's access to this shard. {@link TierSync.Ports} describes the operations. */
     private final class ForUploads implements TierSync.Ports {
         @Override
         public Collection<? extends LiveStream> streams() {

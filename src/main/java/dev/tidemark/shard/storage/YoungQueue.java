@@ -43,19 +43,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the shared queue in a shard: lets its streams become idle, schedules its upkeep, and offers it to the tier. Any
- * thread.
+ * Connects the {@link SharedQueue}, the archive that young streams share, to the rest of a shard. Any thread.
  *
- * <p>The queue is stored like two hidden streams, its entries and its index; {@code own()} has their records. The
- * <i>registry</i> is the list of awake streams in Redis.
+ * <ul>
+ *   <li>At the start, {@link #addTo} makes the young streams known. Most of them stay idle.
+ *   <li>{@link #startIdling} starts the job that lets unused streams become idle.
+ *   <li>{@link #beginUpkeep} starts the queue's <i>upkeep</i>: compactions, checks of its files, and <i>moves</i>,
+ *       which bring the events of a grown stream to its own folder.
+ *   <li>{@link #source} presents the queue to the tier's uploader, which copies it like one stream.
+ * </ul>
+ *
+ * <p>A shard is in one of three states. It will never have a queue, and this class does nothing. Or it may get one, but
+ * has too few streams so far ({@link QueueAdmission}); the jobs then wait in {@link #withQueue}. Or the queue exists.
+ *
+ * <p>The queue is stored like two hidden streams, its entries and its index; {@code own()} has their records.
  */
 final class YoungQueue {
     private static final Logger LOG = LoggerFactory.getLogger(YoungQueue.class);
+    /** The settings with which the queue is uploaded. */
     private static final StreamSettings QUEUE = StreamSettings.DEFAULT.with(SharedFiles.SETTINGS);
+    /** Interval of the upkeep, and of the attempts to register the queue. */
     private static final long BEAT_MS = 500;
     /**
-     * Longest pause in which folds gather for one fsync. The pause is also at most {@code fold_max_lag} divided by
-     * {@link #ROUND_PART}.
+     * Longest pause before a <i>round</i> of the queue, in which all waiting folds are written with one fsync. The
+     * pause is also at most {@code fold_max_lag} divided by {@link #ROUND_PART}.
      */
     private static final long ROUND_MS_MAX = 1_000;
 
@@ -73,8 +84,11 @@ final class YoungQueue {
     /** Null if there will be no queue. */
     private final @Nullable StreamId queueId;
 
+    /** Wakes idle streams, and keeps track of them. Null before {@link #addTo}, and if there will be no queue. */
     private volatile @Nullable IdleStreams idle;
+    /** The job that lets streams become idle; null until it starts. */
     private volatile @Nullable IdleRound round;
+
     private volatile boolean isRegistered;
     /** Jobs that start once the queue exists; a small server never gets one. On the shard's context. */
     private final List<Runnable> withQueue = new ArrayList<>();
@@ -157,7 +171,11 @@ final class YoungQueue {
         }
     }
 
-    /** True if the operator has chosen a size for young streams, and this one has no folder. It then has no metrics and keeps no keys. */
+    /**
+     * True if {@code archive.young_bytes: auto} isn't in effect, and the stream has no folder. Such a stream becomes
+     * idle even if metrics of its own are configured for it. It then leaves no keys in Redis, not even in an external
+     * one. Only the journals of a cluster keep theirs.
+     */
     boolean idlesWithoutKeys(StreamId stream) {
         return !queue.options().isAuto() && !queue.catalog().hasFolder(stream);
     }
@@ -186,8 +204,10 @@ final class YoungQueue {
     }
 
     /**
-     * True if Redis needn't keep a young stream's archived events: the queue's index has its newest entry, nothing is
-     * left to do for it, and the tier has that entry if trims wait for the tier.
+     * True if Redis needn't keep a young stream's archived events. That needs three things: the queue's index lists the
+     * stream's newest entry, the queue has no work left for the stream, and the tier has that entry.
+     *
+     * @param copied how far the tier has the queue; sets no limit if trims don't wait for the tier
      */
     boolean isDurable(StreamId id, SafeMark copied) {
         return queue.catalog().isSettled(id) && isCopied(id, copied);
@@ -222,8 +242,8 @@ final class YoungQueue {
     }
 
     /**
-     * Registers the streams that were created just before the queue. They then enter it with their first fold, which
-     * creates no files.
+     * Adds the streams that were created just before the queue to Redis's registry. Only a registered stream may enter
+     * the queue. These streams then enter it with their first fold, and that fold creates no files.
      */
     private void registerNew(StreamDirectory streams) {
         for (KeeperStream stream : streams.view()) {
@@ -243,6 +263,9 @@ final class YoungQueue {
                 context.runOnContext(there -> dependencies.vertx().setTimer(roundMs, timer -> write.run())));
     }
 
+    /**
+     * Starts the periodic jobs. The text in each call of {@code every} is the message for the log if that job fails.
+     */
     private void repeat(StreamDirectory streams, StreamStore store, SafeMark prunable) {
         BackgroundWork work = dependencies.work();
         work.onWorker(this::planAll).onFailure(failure -> LOG.error("the times of idle streams aren't known", failure));
@@ -297,8 +320,9 @@ final class YoungQueue {
     }
 
     /**
-     * Adds the queue to Redis's registry, once in a process. A start that misses this entry knows that Redis has lost
-     * data. So the entry is written only after the reservation, which has stored any loss that this start suspects.
+     * Adds the queue to Redis's registry, once in a process. A later start that doesn't find the queue there knows that
+     * Redis has lost data. If this start has found such a loss, the new entry removes the evidence. So it is written
+     * only after the first id reservation, which records the loss.
      */
     private Future<?> register() {
         StreamRecord own = opened.young().own().get(0);
@@ -361,6 +385,9 @@ final class YoungQueue {
     /** The queue as an archive to upload; empty until it exists and has its format. */
     Optional<TierUpload.Source> source() {
         ArchiveReader entries = queue.inTier().entries();
+        // After the entries come: the record's revision, the position up to which old segments are removed, and the one
+        // up to which an upload is awaited. The last two say that no collection needs the queue's events, and that none
+        // are erased.
         return entries == null || queueId == null || !queue.isAdmitted()
                 ? Optional.empty()
                 : Optional.of(new TierUpload.Source(
