@@ -16,9 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches a cluster to a newer stored format, once all living nodes can read it. A marker in each shard's folder keeps
- * an older node that was only paused from getting a shard back. A marker for the whole tier keeps older nodes from
- * joining. That one is written last, so its presence proves the others.
+ * Switches a cluster to a newer <i>stored format</i>, the version number of its data. A shard calls {@link #begin}
+ * before it first writes data that older versions would misread. The switch has three steps:
+ *
+ * <ol>
+ *   <li>Check that all living nodes read the format, and that these nodes serve all shards.
+ *   <li>Write a marker into each shard's folder in the tier. An older node that was only paused then can't take a shard
+ *       back.
+ *   <li>Write a marker for the whole tier, so that no older node can join. This marker comes last, so a node that finds
+ *       it knows that the switch is complete.
+ * </ol>
  */
 public final class ClusterFormat implements FormatGate {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFormat.class);
@@ -31,7 +38,9 @@ public final class ClusterFormat implements FormatGate {
     private static final long CHECK_MS = 50;
 
     private final Machine machine;
+    /** Runs {@link #mark} on a worker, one call at a time, and remembers the formats that have begun. */
     private final FormatMarks marks;
+
     private final String tierUrl;
     private final Path scratch;
     private volatile @Nullable Node node;
@@ -68,11 +77,12 @@ public final class ClusterFormat implements FormatGate {
     }
 
     /**
-     * Retries once all shards are served, if an unserved shard was the only obstacle. A failure of the tier, which has
-     * a cause attached, isn't retried.
+     * Handles a failed attempt to begin a format. If a shard without an owner was the only obstacle, waits until all
+     * shards are served, and tries again.
      */
     private Future<Void> awaitOwners(int format, int checksLeft, Throwable failure) {
-        // Give up if the checks are used up, if the refusal is permanent (an older node), or if the tier has failed.
+        // Give up if the checks are used up, or if the refusal is permanent because an older node runs. Also give up if
+        // the tier has failed: only that failure has a cause attached.
         if (checksLeft == 0
                 || !(failure instanceof Problem refused && refused.kind().retryable())
                 || failure.getCause() != null) {

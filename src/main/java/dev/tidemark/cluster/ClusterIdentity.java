@@ -15,28 +15,41 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a tier and a Redis to one cluster. Two clusters in one tier would overwrite each other's history, and with
- * another number of shards no stream would be found.
+ * Checks at a node's start that its tier, its Redis and its settings belong to the same cluster. Two clusters in one
+ * tier would overwrite each other's history, and with another number of shards no stream would be found. Calls block.
  *
- * <p>A <i>claim</i> here is an object that names the cluster to which the tier belongs. The tier holds the claims as
- * <code>cluster/&lt;random&gt;.json</code>, and Redis holds the id of one. There are several claims if nodes first
- * started at the same time, or if Redis has had several addresses. Redis is read first and written last, so it never
- * has an id that the tier lacks. Calls block.
+ * <p>A cluster has a random id. Redis holds that id, and the tier holds <i>claims</i>: objects named
+ * <code>cluster/&lt;random&gt;.json</code>, each with the id, the settings and the address of Redis. There are several
+ * claims if nodes first started at the same time, or if Redis has had several addresses. The constructor finds one of
+ * these cases:
+ *
+ * <ul>
+ *   <li>Redis has an id, and a claim has the same. This is the usual start.
+ *   <li>Redis has an id that no claim has. The node is refused.
+ *   <li>Redis has no id, and the tier has no claim. The node is the first of a new cluster, and creates the id.
+ *   <li>Redis has no id, but a claim has its address. Redis has lost its data, and gets the id back.
+ *   <li>Redis has no id, and the claims have other addresses. The node is refused, unless the operator has confirmed
+ *       the move to another Redis. The cluster then gets a new id.
+ * </ul>
+ *
+ * <p>The caller reads Redis's id first, and writes it only after {@link #store}. So Redis never has an id that the tier
+ * lacks.
  */
 public final class ClusterIdentity {
     private static final String FOLDER = "cluster/";
     private static final int READS_MAX = 3;
 
     private final ObjectStore store;
+    /** The tier's claims, by the names of their objects. */
     private final Map<String, Claim> claims = new HashMap<>();
 
     /**
      * The stored format with which the cluster began: the highest {@code began_with} of the claims. It is 1 if no claim
      * has that field, as in a cluster that an older release has created.
      */
-    private int claimedBegin = 1;
+    private int beganWithInClaims = 1;
 
-    /** The claim that this node's configuration and Redis amount to. */
+    /** This node's settings, with the id that Redis has. */
     private final Claim node;
 
     /**
@@ -45,7 +58,7 @@ public final class ClusterIdentity {
      */
     private final boolean hasInitMarker;
 
-    /** True if the tier was restored from a backup. Restored data counts as new, as in a single server. */
+    /** True if the tier was restored from a backup. For {@link #beganWith}, such a cluster counts as a new one. */
     private final boolean isRestored;
 
     /** The cluster's id; empty if this node must create a new one. */
@@ -57,7 +70,7 @@ public final class ClusterIdentity {
      * @param id random; empty for a node whose Redis has none
      * @param name {@code cluster.name}
      * @param shards {@code cluster.shards}
-     * @param redis address and prefix, without a login. An empty Redis there is the cluster's own that has lost its data.
+     * @param redis address and prefix of the cluster's Redis, without a login
      */
     public record Claim(String id, String name, int shards, String redis) {}
 
@@ -122,7 +135,7 @@ public final class ClusterIdentity {
             } else {
                 JsonObject json = Buffer.buffer(store.get(object.name(), 0, Math.toIntExact(object.bytes())))
                         .toJsonObject();
-                claimedBegin = Math.max(claimedBegin, json.getInteger("began_with", 1));
+                beganWithInClaims = Math.max(beganWithInClaims, json.getInteger("began_with", 1));
                 claims.put(
                         object.name(),
                         new Claim(
@@ -152,18 +165,20 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the {@link StoredFormat} with which the cluster's data began. Every release that has written the data
-     * knows this format, so features up to it are on by default. A new or restored cluster begins with {@link
-     * StoredFormat#LONG_FILES}; any other has the value in its claims.
+     * Returns the {@link StoredFormat} that the cluster had from its beginning. No release that has run on this data is
+     * too old for that format, so the features that need it can be on by default. A new or restored cluster begins with
+     * {@link StoredFormat#LONG_FILES}. Any other has the value in its claims.
      */
     public int beganWith() {
         boolean isNew = claims.isEmpty() && (!hasInitMarker || isRestored);
-        return isNew ? StoredFormat.LONG_FILES : claimedBegin;
+        return isNew ? StoredFormat.LONG_FILES : beganWithInClaims;
     }
 
     /**
      * Stores the node's claim if it is missing, and returns the id to write to Redis. With a new Redis, the claims of
      * the old one are deleted.
+     *
+     * @param data the node's directory, for a temporary file
      */
     public String store(Path data) throws IOException {
         String ours = id.isEmpty() ? UUID.randomUUID().toString() : id;

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param lines for each shard that another node serves, that node's line in the cluster's table
  * @param awaited for each shard that waits for the tier, a text that says why
  * @param sleepers the dead nodes of older versions whose processes may only be paused
- * @param allTakeParts true if
- *     all living nodes accept requests that carry several appends
+ * @param allTakeParts true if all living nodes accept requests that carry several appends
  */
 record ClusterSnapshot(
         List<String> urls,
@@ -82,6 +81,7 @@ record ClusterSnapshot(
         return urls.contains("");
     }
 
+    /** True if no node that may still be alive has this address. {@code formats} has an entry for each such node. */
     boolean isDead(String url) {
         return !formats.containsKey(url);
     }

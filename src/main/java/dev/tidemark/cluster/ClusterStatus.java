@@ -20,8 +20,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates a cluster at one moment: its problems, whether its shards have stopped moving, and which node may be
- * drained or stopped. No I/O.
+ * Evaluates a cluster at one moment, for operators. The inputs are the cluster's table, each node's report about
+ * itself, and a test read of the tier. No I/O. There are three kinds of result:
+ *
+ * <ul>
+ *   <li>The cluster's <i>problems</i>, such as an unreachable Redis or a node with a fault.
+ *   <li>If the cluster is <i>settled</i>: each shard is served with its archives, and none is moving or about to move.
+ *   <li>For each node, if it may be drained or stopped.
+ * </ul>
+ *
+ * <p>Most methods check one thing, and return a sentence for the operator. An empty string means that all is well.
+ * {@link #first} combines several checks, and returns the first sentence that isn't empty.
  */
 final class ClusterStatus {
     private final ClusterView view;
@@ -75,11 +84,13 @@ final class ClusterStatus {
                 .orElse(null);
     }
 
+    /** The owner's report on a shard, with its lags of fold and upload; null without an owner or a report. */
     private Health.@Nullable Lags lags(int shard) {
         NodeStatus owner = owner(shard);
         return owner == null ? null : owner.lags(shard);
     }
 
+    /** True if a node is starting or stopping the shard, or has copied its archives for a hand-over. */
     private boolean isMoving(int shard) {
         return nodes.stream()
                 .anyMatch(node -> !node.isGone()
@@ -100,7 +111,10 @@ final class ClusterStatus {
         return lags != null && lags.isInterim();
     }
 
-    /** Describes what a shard waits for, according to the first running node that has a reason; empty if none has. */
+    /**
+     * Describes why a shard waits for the tier, according to the first running node that names a reason; empty if none
+     * does.
+     */
     private String awaited(int shard) {
         return first(nodes.stream()
                 .filter(node -> !node.isGone())
@@ -132,6 +146,7 @@ final class ClusterStatus {
                 : "Redis hasn't answered this node for " + view.unheardMs() / 1_000 + " s, so no shard can move";
     }
 
+    /** Reports the tier as unreachable if any shard's uploads fail, or if the test read has failed. */
     private String tierTrouble() {
         return Stream.concat(
                         shards(shard -> true).stream()
@@ -202,7 +217,10 @@ final class ClusterStatus {
         return changes || (loads.getCount() > 0 && loads.getMax() - loads.getMin() > 1) ? "shards are moving" : "";
     }
 
-    /** The reason why a node's shards can't go to others. */
+    /**
+     * The reason why a node's shards can't go to others. A hand-over needs Redis, the tier, and a node that takes
+     * shards.
+     */
     private String whyStuck(NodeStatus node) {
         List<NodeStatus> others =
                 nodes.stream().filter(other -> !other.equals(node)).toList();
@@ -232,12 +250,14 @@ final class ClusterStatus {
     }
 
     /**
-     * The reason why a node should keep running. Even a drained node should, while it couldn't start again or no other
-     * node can take shards.
+     * The reason why an operator shouldn't stop a node now; empty if the node may stop. The checks of {@link #whyStuck}
+     * apply even to a node without shards. It couldn't start again without Redis and the tier, and it may be the only
+     * node left to take shards. A node with shards also waits until the cluster is settled.
      */
     private String whyNoStop(NodeStatus node) {
-        // The table says that this node is dead. If it still responds and serves shards, it may be connected to another
-        // primary of Redis, where it has events that the rest of the cluster lacks.
+        // A dead node may usually be stopped. But a node that is dead by the table may still respond, and report
+        // shards. It may then be connected to another primary of Redis, where it has events that the rest of the
+        // cluster lacks.
         if (node.isGone()) {
             boolean saysItServes =
                     node.report() != null && !node.line().serving().isEmpty();
@@ -257,6 +277,12 @@ final class ClusterStatus {
 
     // ---- the response
 
+    /**
+     * Builds the status. Its field {@code complete} is true if no input is missing: Redis and the tier have responded,
+     * and each node has sent its report or has ended.
+     *
+     * @param name {@code cluster.name}
+     */
     JsonObject json(String name) {
         List<String> problems = new ArrayList<>(List.of(redisTrouble(), tierTrouble()));
         nodes.forEach(node -> problems.add(node.fault().isEmpty() ? "" : node.name() + ": " + node.fault()));

@@ -13,24 +13,38 @@ import io.vertx.core.Promise;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster's shard on this node, under one epoch: from its preparation to its stop. Clients reach it through the ports of the node. */
+/**
+ * One shard on this node under one epoch, from its preparation to its stop. This class locks the data directory, lets
+ * {@link TakeOver} get the shard from its previous owner, and then runs an ordinary {@link Shard}. The calls come in
+ * this order:
+ *
+ * <ol>
+ *   <li>{@link #prepare}, if the previous owner hands the shard over and still serves it
+ *   <li>{@link #start}
+ *   <li>{@link #leave}, or {@link #leaveLast} if no other node takes the shard
+ *   <li>{@link #stop}, which may also follow a preparation or a failed start
+ * </ol>
+ */
 public final class HostedShard {
     private final Machine machine;
     private final ShardOptions options;
 
+    /** Each step of the start registers here how it is undone. {@link #stop} runs these in reverse order. */
     private final StartSteps steps;
+
     private final TakeOver takeOver;
 
     /** The shard's data directory, once this object holds its lock. */
     private volatile @Nullable DataDirectory locked;
 
+    /** Null until the start has succeeded. */
     private volatile @Nullable Shard running;
 
     public HostedShard(Machine machine, ShardOptions options, long epoch) {
         this(machine, options, epoch, Probe.NONE);
     }
 
-    /** @param probe completes on the caller's context */
+    /** @param probe tests if the previous owner's process has ended; completes on the caller's context */
     HostedShard(Machine machine, ShardOptions options, long epoch, Probe probe) {
         this.machine = machine;
         this.options = options;
@@ -65,8 +79,8 @@ public final class HostedShard {
     }
 
     /**
-     * True if the tier shows that an owner of this shard has moved from this node's primary of Redis to another one.
-     * This node's Redis is then outdated, and the shard must not be served from it.
+     * True if this node's Redis is an outdated primary: a failover has replaced it, and the tier shows that the shard
+     * has had an owner on the new primary. The shard must not be served from this Redis then.
      */
     boolean hasLeftPrimary() {
         return takeOver.isOnLeftRun();
@@ -83,8 +97,9 @@ public final class HostedShard {
      * @param doubted true if Redis may have lost events that the previous owner acknowledged
      */
     public Future<Void> start(boolean doubted, FormatGate formats) {
-        // The last step, finish(), stores this owner's epoch in Redis. Until then, a next owner would still see any
-        // loss that this start has seen.
+        // finish() stores this owner's epoch in Redis. That overwrites evidence: an epoch in Redis below the tier's
+        // shows that Redis has lost an owner's events. So finish() comes last. If the start fails earlier, the next
+        // owner still finds that loss.
         return steps.start(() -> lock().compose(data -> takeOver.open(data, doubted, formats))
                 .compose(state -> Shard.start(machine, options, state, steps))
                 .compose(shard -> takeOver.finish().map(shard))
@@ -122,7 +137,8 @@ public final class HostedShard {
     /**
      * Hands the streams over to the next owner, if the shard has started.
      *
-     * @param inOrder true for an orderly hand-over; false if another node owns the streams already
+     * @param inOrder true for an orderly hand-over, which first responds to the appends in progress; false if another
+     *     node owns the streams already
      */
     public Future<Void> leave(boolean inOrder) {
         Shard shard = running;
@@ -130,6 +146,7 @@ public final class HostedShard {
             return Future.succeededFuture();
         }
         return (inOrder ? shard.beforeHandOver() : Future.succeededFuture()).transform(reported -> {
+            // Stop the collections, which append copies of events.
             shard.endCopying();
             return shard.handOver().leave(inOrder);
         });
@@ -140,8 +157,9 @@ public final class HostedShard {
      */
     Future<Void> leaveLast(long timeoutMs) {
         Promise<Void> left = Promise.promise();
-        // Steps of a stop run in reverse order, so this one runs first. By then lifetimes and other background work
-        // change nothing any more. Collections stop copying before it, so that the last folds get all their events.
+        // Collections stop appending their copies first, so that the last folds get all their events. The save is then
+        // registered as an undo step. The step that is registered last runs first, so stop() begins with the save. By
+        // then the shard counts as stopping, and background work such as expiry changes nothing any more.
         shard().endCopying();
         steps.undoBy(() -> shard().finalStop()
                 .save(timeoutMs)

@@ -3,8 +3,11 @@ package dev.tidemark.cluster;
 import java.util.Map;
 
 /**
- * Decides if a newly started node has received its share of the shards, so that a rolling update may continue. Once
- * reached, that state is final, so no later fault takes the node out of service. Written on the node's event loop; any
+ * Decides if a newly started node has received its share of the shards. A rolling update waits for that before it stops
+ * the next node. The node's line in the cluster's table says {@code JOINING} until {@link #isOver}, and the health
+ * check for a settled node fails while {@link #awaited} names a reason.
+ *
+ * <p>The end of joining is final, so a later fault doesn't fail that check again. Written on the node's event loop; any
  * thread reads.
  */
 final class JoinProgress {
@@ -35,7 +38,9 @@ final class JoinProgress {
                 .max()
                 .orElse(0);
         String missing = "";
-        // The node must have its share: at most one shard fewer than the node with the most.
+        // Counts of shards are compared only once this node has fresh lines of the others, all shards are served, and
+        // none starts or stops here. The node has its share if it has at most one shard fewer than the node with the
+        // most.
         if (!liveness.haveAllReported() || !owners.areServed() || !owners.isSettled(me)) {
             missing = "some shards have no owner, or are moving";
         } else if (served + 1 < most) {
@@ -44,8 +49,9 @@ final class JoinProgress {
             missing = "the node is fetching the archives of its shards";
         }
         isOver = missing.isEmpty();
-        // A node that already serves shards counts as available if no established node accepts any. Then the shards
-        // can't even out, and waiting for that would keep all new nodes out of service.
+        // Suppose that every other node is joining too, or accepts no shards. The shards then can't be relied on to
+        // even out, and waiting for that could keep all new nodes out of service. So a node that already serves shards
+        // counts as available, although it is still joining.
         boolean isNeeded = served > 0
                 && others.values().stream()
                         .noneMatch(line -> line.accepting() && line.phase() == NodeLine.Phase.SERVING);

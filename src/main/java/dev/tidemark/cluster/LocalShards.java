@@ -36,32 +36,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@link ShardHost}: prepares, starts and stops the shards of this node. A <i>server</i> is the running
- * instance of a shard under one epoch. Each runs in a Vert.x deployment of its own, so that undeploying it ends its
- * timers and threads. Owned by one event loop; any thread may call {@link #progress}, {@link #isFenced} and {@link
- * #trouble}.
+ * Implements {@link ShardHost}: prepares, starts and stops the shards of this node, when {@link Node} asks for it. A
+ * <i>server</i> is the running instance of a shard under one epoch. Each has a data directory of its own. Each also
+ * runs in a Vert.x deployment of its own, so that undeploying it ends its timers and threads.
  *
- * <p>An <i>interim</i> server serves a shard from Redis alone, while the archives are still in the tier. This class
- * then prepares a <i>successor</i> for the next epoch, which fetches the archives into a directory of its own. Once
- * that is ready, the node stops the interim server and starts the successor.
+ * <p>A shard that comes by a hand-over and later leaves by one goes through four calls:
+ *
+ * <ol>
+ *   <li>{@link #prepare} creates the server, and copies the archives from the tier while the old owner still serves.
+ *       This <i>preparation</i> is discarded if no start follows. After an owner's death, there is no preparation.
+ *   <li>{@link #start} takes the shard over, and lets it receive requests.
+ *   <li>{@link #flush} folds and uploads the events, so that the next owner finds most of them in the tier.
+ *   <li>{@link #stop} takes the shard out of service, and releases its streams to the next owner.
+ * </ol>
+ *
+ * <p>If fetching the archives would take long, a start may result in an <i>interim</i> server, which serves from Redis
+ * alone. This class then prepares a <i>successor</i> for the next epoch, which fetches the archives into a directory of
+ * its own. Once that is ready, the node stops the interim server and starts the successor.
+ *
+ * <p>Owned by one event loop. Any thread may call the methods that only report a state, such as {@link #progress},
+ * {@link #isFenced} and {@link #trouble}.
  */
 public final class LocalShards implements ShardHost {
     private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
     private static final int FLUSH_SECONDS_MAX = 3;
 
     /**
-     * Pause before a move begins. It leaves time for the previously moved shard to open its streams, which its clients
-     * are waiting for.
+     * Pause before a flush, which is the first step of a hand-over. It leaves time for the previously moved shard to
+     * open its streams, which its clients are waiting for.
      */
     private static final long MOVE_PAUSE_MS = 300;
 
     /** Longest time for which a prepared server is kept without being started. */
     private static final long PREPARED_MS_MAX = 60_000;
 
+    /** Pause before a failed preparation of a successor is retried. */
     private static final long FETCH_AGAIN_MS = 1_000;
     /**
-     * Time for which a shard still counts as waiting for the tier, after its start has failed for that reason. By then
-     * the next start is waiting.
+     * Time for which a shard still counts as waiting for the tier, after its start has failed for that reason. This
+     * bridges the pause until the next start, so that the cluster's status keeps showing the cause.
      */
     private static final long WAITING_MS = 5_000;
     /** Time for the last folds and uploads if earlier steps have used up {@code shutdown_timeout}. */
@@ -91,25 +104,25 @@ public final class LocalShards implements ShardHost {
     /** The servers that are prepared to replace interim ones. */
     private final Map<Integer, Deployed> successors = new ConcurrentHashMap<>();
 
-    /** The servers that take requests. Any thread reads. */
+    /** The servers that take requests of clients, by the number of their shard. Any thread reads. */
     private final Map<Integer, Backend> served = new ConcurrentHashMap<>();
 
-    /** The served shards, as targets of calls between nodes. Any thread reads. */
+    /** The same servers, with the interfaces that other nodes call. Empty without {@link #join}. Any thread reads. */
     private final Map<Integer, ServedShard> called = new ConcurrentHashMap<>();
 
-    /** The access to all shards of the cluster; null if the shards here take no calls. */
+    /** The ports by which a shard here calls the shards on any node; null until {@link #join}. */
     private volatile @Nullable Joined cluster;
 
     private record Joined(SpreadPorts ports, Reads reads) {}
 
     /** The last time at which each shard's start failed because the tier was unreachable. Any thread reads. */
-    private final Map<Integer, Long> gaveUpNs = new ConcurrentHashMap<>();
+    private final Map<Integer, Long> tierFailedAtNs = new ConcurrentHashMap<>();
 
     /**
-     * The shards whose last start failed because this node's primary of Redis is outdated: the tier shows that an owner
-     * has moved on to another primary.
+     * The shards whose last start failed because this node's Redis is an outdated primary. A failover has replaced that
+     * Redis, and the tier shows that the shard has had an owner on the new primary.
      */
-    private final Set<Integer> leftPrimary = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> onOutdatedPrimary = ConcurrentHashMap.newKeySet();
 
     private volatile Probe probe = Probe.NONE;
 
@@ -135,11 +148,17 @@ public final class LocalShards implements ShardHost {
         private final Path data;
         private final HostedShard server;
 
-        /** Completes when nothing works in the shard's directories any more: no earlier server, and no preparation. */
+        /**
+         * The end of the chain of work on this server's files: the stop of the shard's previous server, the clearing of
+         * the directory, and each preparation. New work is appended to the chain, and the start waits for all of it.
+         */
         private Future<Void> prepared = Future.succeededFuture();
 
         private boolean started;
-        /** Number of requested preparations. Only the timer of the last one applies. */
+        /**
+         * Number of calls of {@link #prepare} for this server. A shard may be offered again, which repeats the
+         * preparation. Each call sets a timer that discards the server, and only the timer of the last call applies.
+         */
         private int preparations;
         /** Time at which the files were last brought up to date with the tier. */
         private volatile long copiedNs = clock.monotonicNs();
@@ -209,7 +228,8 @@ public final class LocalShards implements ShardHost {
     }
 
     /**
-     * Returns the shard's server for an epoch, and creates it unless it is prepared. Discards those of other epochs.
+     * Returns the shard's server for an epoch: the prepared one if there is one, and otherwise a new one. A server that
+     * was prepared for another epoch is discarded.
      */
     private Deployed of(int number, long epoch) {
         Deployed known = shards.get(number);
@@ -231,7 +251,8 @@ public final class LocalShards implements ShardHost {
             throwAway(number, successor);
         }
         Deployed fresh = new Deployed(settings.options(number, epoch), epoch);
-        // The new server waits for the stop of the last one. Without such a stop, "prepared" is already complete.
+        // The new server waits for the stop of the shard's previous one. If there was none, fresh.prepared serves as an
+        // already completed future.
         Future<Void> vacated = stops.getOrDefault(number, fresh.prepared);
         // Clear the directory, because an earlier process may have had the same epoch if Redis has lost the table
         // since.
@@ -267,13 +288,16 @@ public final class LocalShards implements ShardHost {
     }
 
     /**
-     * Time after which an unused preparation is discarded. By then its shard has gone to another node, or stays where
-     * it was.
+     * Returns the time from now after which an unused preparation is discarded. That is {@link #PREPARED_MS_MAX}, or
+     * less if the files must be gone sooner because of the deadline for erasures.
+     *
+     * @param ageMs time since the files were copied from the tier
      */
     private long preparedMs(long ageMs) {
         return Math.max(1, Math.min(PREPARED_MS_MAX, directories.keptMs() - ageMs));
     }
 
+    /** Discards a prepared server, unless it was started, replaced or prepared again since the timer was set. */
     private void expire(int number, long epoch, int preparation) {
         Deployed shard = shards.get(number);
         if (shard != null && shard.epoch == epoch && !shard.started && shard.preparations == preparation) {
@@ -308,7 +332,8 @@ public final class LocalShards implements ShardHost {
         shard.server
                 .claimTier()
                 .compose(claimed -> {
-                    // The tier has accepted the claim. The empty text reports that it has no failure.
+                    // The tier has accepted the interim owner's claim, so it works. The empty text clears any earlier
+                    // failure.
                     interim.tierFails("");
                     return shard.equals(shards.get(number))
                             ? prepareAfter(number, shard.epoch)
@@ -357,7 +382,7 @@ public final class LocalShards implements ShardHost {
         long beganNs = clock.monotonicNs();
         Deployed shard = of(number, epoch);
         shard.started = true;
-        leftPrimary.remove(number);
+        onOutdatedPrimary.remove(number);
         // Switch to the caller's context. A successor was prepared in the interim server's deployment, which is about
         // to end.
         return CallerContext.of(vertx)
@@ -366,14 +391,15 @@ public final class LocalShards implements ShardHost {
                 .compose(deployed -> unlessStuck(shard, shard.call(server -> server.start(doubted, formats))))
                 .andThen((ready, failure) -> {
                     if (failure != null && shard.server.hasLeftPrimary()) {
-                        leftPrimary.add(number);
+                        onOutdatedPrimary.add(number);
                     }
                     if (failure != null && shard.server.waitsForTier()) {
-                        gaveUpNs.put(number, clock.monotonicNs());
+                        tierFailedAtNs.put(number, clock.monotonicNs());
                     } else if (failure == null) {
-                        gaveUpNs.remove(number);
+                        tierFailedAtNs.remove(number);
                         serve(number, shard.server);
-                        // Remove the directories of earlier epochs first, because the successor's would go with them.
+                        // removeOthers() deletes all of the shard's directories but this one. So it must end before a
+                        // successor creates its directory.
                         directories.removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
                                 "shard {} is here, epoch {}, after {} ms{}",
@@ -422,14 +448,14 @@ public final class LocalShards implements ShardHost {
     @Override
     public boolean waitsForTier(int number) {
         Deployed shard = shards.get(number);
-        Long failedNs = gaveUpNs.get(number);
+        Long failedNs = tierFailedAtNs.get(number);
         return (shard != null && shard.server.waitsForTier())
                 || (failedNs != null && clock.monotonicNs() - failedNs < TimeUnit.MILLISECONDS.toNanos(WAITING_MS));
     }
 
     @Override
     public boolean hasLeftPrimary(int number) {
-        return leftPrimary.contains(number);
+        return onOutdatedPrimary.contains(number);
     }
 
     @Override
@@ -488,7 +514,13 @@ public final class LocalShards implements ShardHost {
                 });
     }
 
-    /** Takes a shard out of service, runs {@code leave} to hand its streams over, and then stops the server. */
+    /**
+     * Takes a shard out of service, runs {@code leave} to release its streams to the next owner, and then stops the
+     * server.
+     *
+     * @param inOrder true for an orderly stop, which first responds to the appends in progress; false if the server has
+     *     lost the shard already, or has failed to start
+     */
     private Future<Void> stop(int number, boolean inOrder, Function<HostedShard, Future<Void>> leave) {
         served.remove(number);
         ServedShard calls = called.remove(number);

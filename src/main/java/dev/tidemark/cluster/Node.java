@@ -25,16 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process as a node of the cluster. Several times a second it sends a heartbeat, which writes its line into the
- * cluster's table and reads the whole table. It then decides which shards to take, to start, to stop and to hand over.
- * The table in Redis has a <i>line</i> for each node ({@link NodeLine}), and a <i>row</i> for each shard with its owner
- * and epoch. A shard's <i>server</i> is its running instance under one epoch.
+ * This process as a node of the cluster. The cluster has no leader: all nodes read one table in Redis, and each decides
+ * for itself. The table has a <i>line</i> for each node ({@link NodeLine}), and a <i>row</i> for each shard with its
+ * owner and epoch. A shard's <i>server</i> is its running instance under one epoch.
  *
- * <p>These decisions don't protect data: a shard's server fences its predecessor in Redis before it serves. This class
- * only decides which node tries, and when. Everything runs on the node's event loop; any thread may call.
+ * <p>Several times a second, the node sends a heartbeat ({@link #beat}), which writes its own line and reads the whole
+ * table. It then stops, starts, takes or hands over shards ({@link #decide}). A shard changes its node in two ways:
+ *
+ * <ul>
+ *   <li><b>Its owner dies.</b> The shard is then <i>ownerless</i>. A living node writes itself into the row under the
+ *       next epoch, and starts a server ({@link #takeOwnerless}).
+ *   <li><b>Its owner hands it over</b> ({@link #moveOneShard}). The owner first <i>flushes</i> the shard, which means
+ *       to fold and upload its events. It then <i>offers</i> the shard to a target, in its line. The target
+ *       <i>prepares</i> by copying the archives from the tier, and reports that in its own line. Only then does the
+ *       owner stop its server, and write the target into the row.
+ * </ul>
+ *
+ * <p>A node hands shards over if it has more than its share, if it is <i>leaving</i> (shutting down), if an operator
+ * has drained it, or if it is <i>unfit</i>: it has a fault such as a full disk or a wrong clock.
+ *
+ * <p>These decisions don't protect data: a shard's server shuts its predecessor out of Redis before it serves. This
+ * class only decides which node tries, and when. Everything runs on the node's event loop; any thread may call.
  */
 public final class Node implements ShardMap {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
+    /** Usual interval of heartbeats. In the names of this class, a beat is the node's heartbeat, not a shard's. */
     private static final long BEAT_MS = 250;
 
     /**
@@ -44,10 +59,10 @@ public final class Node implements ShardMap {
     private static final long BEAT_MS_MOVING = 20;
 
     /**
-     * Interval of heartbeats just after a line has changed. It is longer than during a move, because Redis fsyncs each
-     * heartbeat, which would delay the shard that has just moved.
+     * Interval of heartbeats just after any node's line has changed in more than its heartbeat number. It is longer
+     * than during a move, because Redis fsyncs each heartbeat, which would delay the shard that has just moved.
      */
-    private static final long BEAT_MS_NEWS = 100;
+    private static final long BEAT_MS_AFTER_CHANGE = 100;
     /** Minimum number of heartbeats within {@code cluster.dead_after}. */
     private static final int BEATS_MIN = 5;
 
@@ -83,28 +98,35 @@ public final class Node implements ShardMap {
     private final NodeLiveness liveness;
     private final Owners owners;
     private final SuspectedLosses suspectedLosses;
+    /** The servers on this node, with their flushes and preparations. */
     private final ShardLifecycles hosted;
+
     private final ShardHost host;
     final Fitness fitness = new Fitness();
     final JoinProgress joinProgress;
     /** Shards for which a request to change the owner is running. */
     private final Set<Integer> taking = new HashSet<>();
 
-    /** The result of {@link #leave}. {@link #ended} is that of {@link #end}. */
+    /** Completed when a leaving node has no server any more, and has tried to remove its line. See {@link #leave}. */
     private final Promise<Void> left = Promise.promise();
 
+    /** Completed when the last heartbeat is over. See {@link #end}. */
     private final Promise<Void> ended = Promise.promise();
 
     /** Number of the last heartbeat. */
     private long beats;
 
+    /** True once the node has begun to give its shards up for a shutdown. */
     private volatile boolean leaving;
+
     private volatile boolean draining;
+    /** The time at which {@link #leave} was called. */
     private long leavingSinceMs;
 
     /** The shard that this node is about to hand over, and its target; null if there is none. */
     private NodeLine.@Nullable Offer offer;
 
+    /** True once {@link #end} was called. No further heartbeat is sent then. */
     private boolean ending;
     /** True while a heartbeat waits for Redis's response. */
     private boolean beating;
@@ -113,7 +135,9 @@ public final class Node implements ShardMap {
     /** Cancels the next heartbeat. */
     private Runnable cancelNext = () -> {};
 
+    /** The state after the last decision, for the threads that route requests. */
     private volatile ClusterSnapshot snapshot;
+
     private volatile String failedStart = "";
     private volatile @Nullable String clientUrl;
 
@@ -139,9 +163,13 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Returns the length of a lease: the time after a shard's own heartbeat in Redis, its beat, in which no other node
-     * takes that shard. It is {@code deadAfterMs} minus two heartbeat intervals, up to a limit. The node's last
-     * heartbeat may be one interval older than the shard's beat, and the second interval is a margin.
+     * Returns the length of a shard's lease. Each shard writes a heartbeat of its own to Redis, and relies on no other
+     * node taking the shard for this long afterwards.
+     *
+     * <p>Other nodes watch the <em>node's</em> heartbeats instead, and take its shards after {@code deadAfterMs} of
+     * silence. The node's last heartbeat may be one interval older than the shard's. So the lease is shorter than
+     * {@code deadAfterMs} by one interval, and by a second one as a margin. For example, 2,500 ms and an interval of
+     * 250 ms give a lease of 2,000 ms. No lease is longer than {@link PrefixOwner#LEASE_MS_MAX}.
      */
     public static long leaseMs(long deadAfterMs) {
         return Math.min(PrefixOwner.LEASE_MS_MAX, deadAfterMs - 2 * Math.min(BEAT_MS, deadAfterMs / BEATS_MIN));
@@ -158,28 +186,29 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Leaves the cluster: hands the shards over one by one, or stops them in order if no other node is alive. Completes
-     * when this node serves no shard any more. Heartbeats continue until {@link #end}, so that running requests can
-     * still follow their shards.
+     * Leaves the cluster: hands the shards over one by one, or stops them cleanly if no other node accepts shards.
+     * Completes when this node serves no shard any more. Heartbeats continue until {@link #end}, so that running
+     * requests can still find their shards' new owners.
      */
     public Future<Void> leave() {
         loop.post(() -> {
             leavingSinceMs = nowMs();
-            leaveUnlessArriving();
+            leaveAfterStarts();
         });
         return left.future();
     }
 
     /**
-     * Begins to leave. The last node first waits for shards that are still starting or fetching, because only a server
-     * with its archives can leave all events in the tier.
+     * Begins to leave, usually at once. The cluster's last node first waits for its shards that are still starting, or
+     * whose interim servers are still fetching the archives. Only a server with its archives can upload all events at
+     * its stop. The wait ends after {@link #LEAVING_MS}, or if a start has failed.
      */
-    private void leaveUnlessArriving() {
+    private void leaveAfterStarts() {
         boolean arriving = !hosted.isSteady()
                 || !taking.isEmpty()
                 || hosted.serving().keySet().stream().anyMatch(host::isFetching);
         if (arriving && isLast() && !hosted.failedLately() && nowMs() - leavingSinceMs < LEAVING_MS) {
-            loop.schedule(BEAT_MS_MOVING, this::leaveUnlessArriving);
+            loop.schedule(BEAT_MS_MOVING, this::leaveAfterStarts);
         } else {
             leaving = true;
             reactToChange();
@@ -204,6 +233,7 @@ public final class Node implements ShardMap {
                 .mapEmpty();
     }
 
+    /** Lists all nodes for the cluster's status, this one with its current line. */
     Future<ClusterView> view() {
         return onLoop(() -> {
             List<ClusterView.NodeEntry> all = new ArrayList<>(liveness.others());
@@ -241,8 +271,9 @@ public final class Node implements ShardMap {
         cancelNext.run();
         // A leaving node without shards sends no line, which removes its line from the table.
         boolean gone = leaving && hosted.isEmpty();
-        // Use the latest reading of the clock, even an unconfirmed jump ahead, so that the shards leave before the jump
-        // is accepted.
+        // This time is compared with Redis's clock. If the machine's clock jumps ahead, wallMs() ignores the jump for a
+        // minute, but latestMs() shows it at once. So the node becomes unfit, and can hand its shards over before they
+        // use the wrong time.
         long askedMs = clock.latestMs();
         table.heartbeat(id, gone ? null : line().text(++beats))
                 .onComplete(done -> loop.post(() -> {
@@ -273,9 +304,10 @@ public final class Node implements ShardMap {
         } else if (changed) {
             beat();
         } else {
-            // calmForMs() is the time since any node's line had news. Just after news, more is likely to follow.
+            // calmForMs() is the time since any line last changed in more than its heartbeat number. One change is
+            // usually followed by others, as in the steps of a hand-over.
             long calmMs = Math.min(
-                    liveness.calmForMs() < BEAT_MS ? BEAT_MS_NEWS : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
+                    liveness.calmForMs() < BEAT_MS ? BEAT_MS_AFTER_CHANGE : BEAT_MS, options.deadAfterMs() / BEATS_MIN);
             cancelNext = loop.schedule(isMoving() ? BEAT_MS_MOVING : calmMs, this::beat);
         }
     }
@@ -290,8 +322,10 @@ public final class Node implements ShardMap {
                 || !hosted.prepared().isEmpty();
     }
 
+    /** Builds this node's line from its current state. */
     private NodeLine line() {
         boolean accepting = !leaving && !yieldsShards() && !hosted.failedLately();
+        // The literal true is takesParts: this version accepts forwarded requests that carry several appends.
         return new NodeLine(
                 options.url(),
                 accepting,
@@ -317,8 +351,8 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * True if this node should leave its shards to others: it is unfit or drained, and a better node accepts shards. A
-     * drained node is better than an unfit one. If no node is better, this one continues as usual.
+     * True if this node should leave its shards to others: it is unfit or drained, and a better node accepts shards.
+     * From best to worst, a node is ordinary, drained, or unfit. If no node is better, this one continues as usual.
      */
     private boolean yieldsShards() {
         return (draining || !fitness.isFit())
@@ -360,8 +394,7 @@ public final class Node implements ShardMap {
         hosted.serving().forEach((shard, epoch) -> {
             Owner row = rows.shards().get(shard);
             if ((row == null || row.epoch() < epoch) && isMine(shard)) {
-                // writeOwner() asks for the epoch after the given one. So passing the previous epoch writes the current
-                // one.
+                // writeOwner() stores the given epoch plus one. To restore a row with epoch 7, pass 6.
                 writeOwner(shard, epoch - 1, id)
                         .onFailure(error -> LOG.debug("The row of shard {} is old", shard, error));
             }
@@ -390,13 +423,14 @@ public final class Node implements ShardMap {
         } else {
             startAssigned();
             raiseEndedEpochs();
-            // A node that leaves its shards to others takes none. It only helps the others to get a new epoch.
+            // A node that leaves its shards to others takes no ownerless ones.
             if (yieldsShards()) {
-                raiseForgotten();
+                raiseEpochsOfOthers();
             } else {
                 takeOwnerless();
             }
         }
+        // Prepare the shards that others offer to this node. An empty map declines all offers.
         hosted.prepare(leaving || yieldsShards() ? Map.of() : offered());
         moveOneShard();
         if (!joinProgress.isOver()) {
@@ -411,8 +445,14 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Stops the servers that must end: those whose shard has another owner or epoch, those that are fenced, and interim
-     * ones whose successor is prepared.
+     * Stops the servers that must end. There are three reasons:
+     *
+     * <ul>
+     *   <li>The table names another owner or epoch.
+     *   <li>The server is fenced: another owner has shut it out, or a failover has replaced this node's Redis.
+     *   <li>The server is an interim one, and its <i>successor</i> is prepared. That is the ordinary server that
+     *       replaces it on this node, once the archives are fetched.
+     * </ul>
      */
     private void stopLost() {
         hosted.serving().forEach((shard, epoch) -> {
@@ -429,13 +469,14 @@ public final class Node implements ShardMap {
                 LOG.warn("the server of shard {} is fenced under epoch {}", shard, epoch);
                 hosted.stop(shard, /* inOrder= */ false, Future::succeededFuture);
             } else if (host.isReplaced(shard) && !leaving && hosted.isSteady()) {
-                // The successor of this interim server is prepared. The stop makes the shard ask for its next epoch,
-                // under which the successor starts. One at a time, because starts wait for each other.
+                // After this stop, raiseEndedEpochs() requests the next epoch, under which the successor starts.
+                // isSteady() lets only one shard do this at a time, because starts wait for each other.
                 hosted.stop(shard, /* inOrder= */ true, Future::succeededFuture);
             }
         });
     }
 
+    /** Starts a server for each shard that the table assigns to this node, under an epoch that hasn't run here. */
     private void startAssigned() {
         for (int shard = 0; shard < options.shards(); shard++) {
             if (isMine(shard)
@@ -457,8 +498,9 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Raises the epoch of this node's shards whose servers have ended. After a failed start, another node gets them if
-     * one accepts shards.
+     * Requests the next epoch for each shard that this node still owns, but whose server has stopped or failed to
+     * start. No epoch is started twice, so such a shard can't run otherwise. The new epoch usually goes to this node
+     * again. It goes to another one, if possible, after a failed start or while this node leaves its shards to others.
      */
     private void raiseEndedEpochs() {
         for (int shard = 0; shard < options.shards(); shard++) {
@@ -482,9 +524,10 @@ public final class Node implements ShardMap {
         // True once this call has taken a shard that was dealt to another node.
         boolean late = false;
         for (int shard : ownerless) {
-            // Don't take a shard that had an owner while too many starts are running. Also wait until the older nodes
-            // have reported, because one of them may suspect a loss in that shard, which the start must know of. A
-            // shard that never had an owner (epoch 0) is empty, so it starts quickly and has lost nothing.
+            // Don't take a shard that had an owner while too many starts are running. A node that has just joined also
+            // waits for fresh lines of the other nodes. One of them may suspect a loss in that shard, and the start
+            // must know of that. A shard that never had an owner (epoch 0) is empty, so it starts quickly and has lost
+            // nothing.
             if (owners.of(shard).epoch() > 0
                     && (hosted.starting() + taking.size() >= STARTS_MAX || !liveness.haveAllReported())) {
                 continue;
@@ -508,7 +551,7 @@ public final class Node implements ShardMap {
      * Usually this node would then take it, but an unfit or drained node takes no shards, and would wait for ever. So
      * it assigns epoch 8 to the node that serves the shard.
      */
-    private void raiseForgotten() {
+    private void raiseEpochsOfOthers() {
         for (int shard : owners.ownerless()) {
             if (owners.ownerlessForMs(shard) >= CHOSEN_NODE_MS) {
                 liveness.present().forEach((node, line) -> {
@@ -535,7 +578,11 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Assigns a shard to a node in the table, and records the owner that Redis returns. */
+    /**
+     * Writes {@code node} and {@code epoch + 1} into the shard's row, unless the row already has a higher epoch than
+     * {@code epoch}. So if two nodes compete for a shard, only the first one wins. Records and returns the resulting
+     * row.
+     */
     private Future<Owner> writeOwner(int shard, long epoch, String node) {
         Promise<Owner> given = Promise.promise();
         table.assignShard(shard, epoch, node)
@@ -561,9 +608,9 @@ public final class Node implements ShardMap {
     }
 
     /**
-     * Moves one shard to another node, if this node leaves, is unfit or drained, or has too many. The shard is first
-     * flushed and offered, and is served here until the other node is prepared. The next one follows when no other
-     * shard is moving. So each shard is unavailable only briefly.
+     * Takes the next step of a hand-over, if this node leaves, is unfit or drained, or has too many shards. Each
+     * decision calls this method, so successive calls flush the shard, offer it, and hand it over. The shard is served
+     * here until the target is prepared. Only one shard moves at a time, so each is unavailable only briefly.
      */
     private void moveOneShard() {
         // The offer is made anew in each decision, so it ends as soon as its conditions no longer hold.
@@ -571,8 +618,8 @@ public final class Node implements ShardMap {
         offer = null;
         Placement placement = owners.placement();
         String target = leaving || yieldsShards() ? placement.without(id).least() : placement.receiver(id);
-        // A leaving node with no target or no time left gives up all shards at once. ensureFlushed() starts a shard's
-        // last upload, and returns true in a later decision, once that has ended.
+        // A leaving node with no target or no time left makes no offers. It flushes all shards at once, and gives each
+        // one up in a later decision, when ensureFlushed() returns true.
         // Otherwise move one shard, but only while no server starts or stops here or at the target, and all shards are
         // served.
         if (leaving && (target == null || nowMs() - leavingSinceMs >= LEAVING_MS)) {
@@ -596,7 +643,10 @@ public final class Node implements ShardMap {
         }
     }
 
-    /** Stops a shard's server in order, and assigns the shard to the target, if there is one. */
+    /**
+     * Stops a shard's server after the appends in progress, and then assigns the shard to the target. Without a target,
+     * the server uploads its events to the tier and stops.
+     */
     private void handOver(int shard, @Nullable String target) {
         if (target == null) {
             hosted.stopLast(shard, nowMs() - leavingSinceMs);
@@ -645,7 +695,7 @@ public final class Node implements ShardMap {
         return draining;
     }
 
-    /** True from {@link #leave} on. */
+    /** True once the node has begun to give its shards up for a shutdown. */
     boolean isLeaving() {
         return leaving;
     }
@@ -696,7 +746,7 @@ public final class Node implements ShardMap {
         return snapshot.clientUrl(shard, clientUrl);
     }
 
-    /** {@inheritDoc} The node's shards then have no URL until its next heartbeat. */
+    /** {@inheritDoc} The shards of the node at that address then have no URL until that node's next heartbeat. */
     @Override
     public void refused(String url) {
         loop.post(() -> {

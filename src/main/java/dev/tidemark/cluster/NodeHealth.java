@@ -17,7 +17,11 @@ import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Health and metrics of a node: those of its shards, and its own. Any thread. */
+/**
+ * The health checks and metrics of a node. Each shard on the node has the checks of a single server, such as
+ * {@code redis} and {@code disk}. This class reports the worst result of each, and adds two checks of its own:
+ * {@code cluster} for the node's part in the cluster, and {@code access} for tokens, keys and certificates. Any thread.
+ */
 public final class NodeHealth implements Health {
     private static final Logger LOG = LoggerFactory.getLogger(NodeHealth.class);
 
@@ -28,15 +32,17 @@ public final class NodeHealth implements Health {
     private final Supplier<String> trouble;
     private final Supplier<List<String>> access;
     private final Clock clock;
-    /** Time since which access has warnings; 0 while it has none. */
+    /** Time since which the check {@code access} has had warnings; 0 while it has none. */
     private volatile long accessSinceMs;
 
+    /** The last result of the check {@code cluster}. It is kept for the time at which its status began. */
     private volatile Check cluster;
 
     /**
      * Combines the shards' health with that of the process.
      *
      * @param served a live view of the shards that this node serves
+     * @param links the metrics of calls between nodes
      * @param ownMetrics adds the metrics of the process; blocks
      * @param trouble returns the reason why other nodes can't forward to this one; empty if there is none
      * @param access returns the warnings about tokens, keys and certificates
@@ -100,6 +106,10 @@ public final class NodeHealth implements Health {
         return node.joinProgress.awaited();
     }
 
+    /**
+     * Runs the check {@code cluster}. It fails if the node is stopping, or reaches no shard at all. Any other trouble
+     * is a warning.
+     */
     private Check cluster() {
         List<Integer> unreachable = away();
         Status status = Status.OK;
@@ -124,10 +134,12 @@ public final class NodeHealth implements Health {
         return now;
     }
 
+    /** Describes the shards that wait for the tier; empty if none does. */
     private String waiting() {
         return ClusterStatus.waiting(node.shards(), node::awaited);
     }
 
+    /** Lists the shards that no node serves, as far as this one knows. */
     private List<Integer> away() {
         return IntStream.range(0, node.shards())
                 .filter(shard -> node.url(shard) == null)

@@ -22,20 +22,26 @@ import org.jspecify.annotations.Nullable;
  *    └ number of the heartbeat
  * </pre>
  *
+ * <p>A pair such as {@code 4:1} is a shard and its epoch. The three lists are the components {@code serving}, {@code
+ * changing} and {@code prepared}. The last two fields arrange a hand-over. The owner <i>offers</i> a shard to a target
+ * node, and keeps serving it. The target <i>prepares</i> by copying the archives from the tier, and then lists the
+ * shard as prepared. When the owner sees that, it hands the shard over.
+ *
  * <p>Optional fields follow, and later versions may add more at the end:
  *
  * <ul>
- *   <li>{@code unfit} if {@link Fitness} says so
+ *   <li>{@code unfit} if the node has a fault such as a full disk or a wrong clock; see {@link Fitness}
  *   <li>{@code format=N} for the newest stored format that the node reads; 1 if the field is missing
  *   <li>{@code doubts=0:3,4:1} for the shards in which it suspects a loss; see {@link SuspectedLosses}
  *   <li>{@code clients=URL} for its address for clients
  *   <li>{@code phase=DRAINING} for its {@link Phase}, unless that is {@code SERVING}
  *   <li>{@code parts=1} if it accepts requests that carry several appends
- *   <li>{@code silence=500} if its leases are shorter than the longest
+ *   <li>{@code silence=500} for {@code silenceMs}, unless that is {@link #SILENCE_MS_MAX}
  *   <li>{@code waiting=0:3} for the shards that wait for the tier
  * </ul>
  *
- * @param silenceMs silence after which the leases of its shards have ended. Other nodes wait that long, whatever their own setting is
+ * @param silenceMs time without a heartbeat after which the leases of this node's shards have ended. Other nodes wait
+ *     at least that long before they take the shards, even if their own {@code cluster.dead_after} is shorter
  */
 record NodeLine(
         String url,
@@ -163,7 +169,10 @@ record NodeLine(
         return one.substring(one.indexOf(' ') + 1).equals(other.substring(other.indexOf(' ') + 1));
     }
 
-    /** True if the node accepts calls from other nodes over a link. Links were added with format 2. */
+    /**
+     * True if the node accepts calls over a <i>link</i>, the connection that all calls from one node to another share.
+     * Links came with the version that brought format 2.
+     */
     boolean takesCalls() {
         return format >= 2;
     }

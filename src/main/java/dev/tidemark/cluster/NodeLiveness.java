@@ -11,9 +11,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failure detector: it tracks the nodes of the cluster, and which of them are alive. A node is alive if its line in
- * the table changes. It is dead if its line hasn't changed for a while, or sooner if its port refuses connections. A
- * node that was never seen alive is neither at first. A slow node gets more time: see {@link Pauses}.
+ * The failure detector. Each node rewrites its line in the cluster's table with every heartbeat, under a rising number.
+ * This class compares the lines from one reading of the table to the next, and finds out three things.
+ *
+ * <p><b>Which nodes are dead.</b> A node is <i>silent</i> while its line doesn't change. After a short silence, its
+ * port is <i>probed</i> with a TCP connection. The node is dead after {@code cluster.dead_after}, or much sooner if its
+ * port refuses two connections. A slow node gets more time: see {@link Pauses}. A node is <i>living</i> if its line has
+ * changed recently. So a node may be neither: it has been silent for a while, or only its first line was seen.
+ *
+ * <p><b>If Redis has gone back</b> to older data, after a restart or failover. A heartbeat number then falls, or a line
+ * vanishes. Events may be lost too, which {@link SuspectedLosses} works out from this.
+ *
+ * <p><b>Which dead nodes may wake up.</b> A <i>sleeper</i> is a dead node of an older version whose process may only be
+ * paused. The cluster must not begin a stored format that a sleeper can't read, so its port is still probed.
  *
  * <p>All silence is measured in <em>watched time</em>, which stands still while Redis doesn't respond to this node. So
  * no node counts as dead because Redis was unreachable, or because this process was paused. Owned by the node's event
@@ -25,19 +35,19 @@ final class NodeLiveness {
     /** Silence after which a node is dead if its port refuses connections. */
     private static final long REFUSING_MS = 500;
     /** Minimum time between two refused connections for them to count as two. */
-    private static final long APART_MS = 50;
+    private static final long REFUSALS_APART_MS = 50;
     /** Silence after which the line of a dead node is removed. */
     private static final long REMOVED_MS = 60_000;
 
     /**
-     * Pause between two probes of a node that may be paused. Each connection stays in the accept queue of its port,
-     * which is finite.
+     * Pause between two probes of a sleeper. A paused process accepts no connection itself, so each one stays in the
+     * accept queue of its port, which is finite.
      */
-    private static final long SLEEPER_MS = 2_000;
+    private static final long SLEEPER_PROBE_MS = 2_000;
 
     /**
-     * Number of heartbeats that a node needs to pass on news: it learns from the response to one, and reports with the
-     * next.
+     * Number of new lines after which another node has published its suspected losses. It notices that Redis has gone
+     * back in the response to one heartbeat, and writes its suspicion with the next.
      */
     private static final int LINES_TO_REPORT = 2;
 
@@ -50,7 +60,7 @@ final class NodeLiveness {
     private long watchedMs;
 
     /** The watched time at which a line last changed in more than its heartbeat number. */
-    private long newsMs;
+    private long lastChangeMs;
 
     /** True once Redis has returned the table. */
     private boolean joined;
@@ -77,7 +87,7 @@ final class NodeLiveness {
         /** The watched time at which this line was first seen. The node's silence counts from here. */
         private final long sinceMs;
 
-        /** The time of the node's first line. */
+        /** The watched time at which the node's first line was seen. */
         private final long firstMs;
         /** True if the line has changed at least once, which shows that the node was alive. */
         private final boolean hasChanged;
@@ -85,8 +95,8 @@ final class NodeLiveness {
         private final boolean old;
 
         /**
-         * The number of further lines until the node has reported all that it knows. It starts above 0 only for the
-         * nodes that were in the table when this one joined.
+         * Counts down from {@link #LINES_TO_REPORT} with each new line; see {@link #haveAllReported}. It starts above 0
+         * only for the nodes that were in the table when this one joined.
          */
         private final int linesToWait;
 
@@ -98,11 +108,11 @@ final class NodeLiveness {
         /** The time of the first refused connection since this line; {@link Long#MAX_VALUE} if there was none. */
         private long refusedMs = Long.MAX_VALUE;
 
-        /** True if a second connection was refused, at least {@link #APART_MS} after the first. */
+        /** True if a second connection was refused, at least {@link #REFUSALS_APART_MS} after the first. */
         private boolean refusedTwice;
 
-        // For a dead node of an older version: the time of the last probe, the time of the last accepted connection,
-        // and whether it has refused one.
+        // For a sleeper: the time of the last probe, the time at which its port last accepted a connection, and true
+        // once the port has refused one, so that the process has ended.
         private long probedMs = Long.MIN_VALUE / 2;
         private long acceptedMs = Long.MIN_VALUE / 2;
         private boolean ended;
@@ -137,15 +147,15 @@ final class NodeLiveness {
         lines.forEach((node, text) -> {
             Seen before = nodes.get(node);
             if (before == null || !before.text.equals(text)) {
-                // Usually only the heartbeat's number has changed. Then reuse the parsed line, and count no news.
+                // Usually only the heartbeat's number has changed. Then reuse the parsed line, and record no change.
                 NodeLine same = before != null && NodeLine.saySame(before.text, text) ? before.line : null;
-                newsMs = same == null ? watchedMs : newsMs;
+                lastChangeMs = same == null ? watchedMs : lastChangeMs;
                 Seen seen = new Seen(text, same == null ? NodeLine.of(text) : same, before);
                 wentBackMs = seen.old ? watchedMs : wentBackMs;
                 nodes.put(node, seen);
             }
         });
-        // A node that leaves in order first writes a line that accepts no shards, and then removes it. This node may
+        // A node that shuts down first writes a line that accepts no shards, and then removes it. This node may
         // miss that line: the other one had no shards and left at once, or this node was paused. Its last known line
         // then still accepts shards, and the check below would mistake its absence for an older Redis. The table lists
         // the lines that were removed on purpose, so forget such a node here.
@@ -178,7 +188,7 @@ final class NodeLiveness {
         return joined && nowMs - heardMs >= deadAfterMs ? nowMs - heardMs : 0;
     }
 
-    /** The other nodes, without those that have left in order. */
+    /** The other nodes, without those that have shut down and removed their lines. */
     List<ClusterView.NodeEntry> others() {
         return nodes.entrySet().stream()
                 .filter(node -> !node.getKey().equals(me))
@@ -188,7 +198,10 @@ final class NodeLiveness {
                 .toList();
     }
 
-    /** True once each node that joined before this one has reported what it knows, or is dead. */
+    /**
+     * True once each node that joined before this one has had time to publish its suspected losses, or is dead. A node
+     * that has just joined hasn't seen if Redis went back before, so it depends on the others for that.
+     */
     boolean haveAllReported() {
         return nodes.entrySet().stream()
                 .allMatch(node ->
@@ -207,8 +220,9 @@ final class NodeLiveness {
     /** True if the node counts as dead. That includes a node without a line. */
     boolean isDead(String node) {
         Seen seen = nodes.get(node);
-        // A node is dead after a silence that outlasts both the limit here, which is longer for a slow node, and the
-        // leases of its shards, which its line names. A closed port shortens the wait, because the process has ended.
+        // The silence must outlast two limits. The first is this node's cluster.dead_after, stretched for a slow node.
+        // The second comes from the other node's line, and covers the leases of its shards. A port that refuses
+        // connections shortens the wait, because the process has ended.
         return !node.equals(me)
                 && (seen == null
                         || silentMs(seen) >= Math.max(seen.pauses.silenceMsMax(watchedMs), seen.line.silenceMs())
@@ -244,15 +258,20 @@ final class NodeLiveness {
         return seen != null && !seen.hasChanged && silentMs(seen) < PROBE_AFTER_MS;
     }
 
-    /** True if Redis has lost or rolled back lines, and the node wasn't seen alive at least {@code ms} after that. */
+    /**
+     * True if Redis has gone back to older data, and the node's last line came less than {@code ms} after that, or
+     * before it. For example, Redis went back at second 100, and {@code ms} is 5,000. A last line at second 99 or 103
+     * gives true, and one at second 106 gives false.
+     */
     boolean wentBackWithin(String node, long ms) {
         Seen seen = nodes.get(node);
-        // The time from Redis's going back to the node's last line. It is negative if that line came first, so a node
-        // that has been silent since before then always counts.
+        // If Redis never went back, wentBackMs is far in the past, so the result is false.
         return (seen == null ? watchedMs : seen.sinceMs) - wentBackMs < ms;
     }
 
-    /** True if a node that has joined since the table lost lines serves a shard, under whichever epoch. */
+    /**
+     * True if a living node serves the shard under any epoch, and that node first appeared after Redis last went back.
+     */
     boolean newcomerServes(int shard) {
         return nodes.entrySet().stream()
                 .anyMatch(node -> node.getValue().firstMs >= wentBackMs
@@ -274,7 +293,7 @@ final class NodeLiveness {
 
     /** Time since any node's line last changed in more than its heartbeat number. */
     long calmForMs() {
-        return watchedMs - newsMs;
+        return watchedMs - lastChangeMs;
     }
 
     /** The lines of all nodes that aren't dead, by their ids. */
@@ -307,7 +326,7 @@ final class NodeLiveness {
         Seen seen = nodes.get(node);
         if (seen != null) {
             // At the first refusal, refusedMs is MAX_VALUE, so the difference is negative.
-            seen.refusedTwice |= nowMs - seen.refusedMs >= APART_MS;
+            seen.refusedTwice |= nowMs - seen.refusedMs >= REFUSALS_APART_MS;
             seen.refusedMs = Math.min(seen.refusedMs, nowMs);
         }
     }
@@ -319,8 +338,8 @@ final class NodeLiveness {
     }
 
     /**
-     * Lists the <i>sleepers</i>: dead nodes that read only older formats, and whose processes may only be paused. Their
-     * ports haven't refused a connection, and no other node has their address now.
+     * Lists the sleepers. Such a node is dead, and doesn't read the newest stored format. Nothing shows that its
+     * process has ended: its port wasn't found closed, and no other node has its address now.
      */
     Map<String, NodeLine> sleepers() {
         Map<String, NodeLine> sleepers = new TreeMap<>();
@@ -343,7 +362,7 @@ final class NodeLiveness {
         List<String> due = new ArrayList<>();
         for (String node : sleepers().keySet()) {
             Seen seen = Objects.requireNonNull(nodes.get(node));
-            if (watchedMs - seen.probedMs >= SLEEPER_MS) {
+            if (watchedMs - seen.probedMs >= SLEEPER_PROBE_MS) {
                 seen.probedMs = watchedMs;
                 due.add(node);
             }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One node in the status of the cluster: its line in the cluster's table, and the result of asking it for a report.
  *
+ * @param member the node, as the table shows it
  * @param report null unless the contact is {@link Contact#REPORTED}
  */
 record NodeStatus(
@@ -22,18 +23,24 @@ record NodeStatus(
         OLDER,
         /** The node's port refuses connections, or belongs to another node by now. */
         ENDED,
+        /** The request has failed in any other way, for example by a timeout. */
         SILENT
     }
 
+    /** The state that operators see. */
     enum State {
+        /** The node is new, and hasn't received its share of the shards yet. */
         JOINING,
         SERVING,
         DRAINING,
+        /** The node is under a drain, and has no shards left. */
         DRAINED,
         STOPPING,
         /** The node accepts no shards because of a fault of its own. */
         UNFIT,
+        /** The node doesn't respond, or writes no heartbeats. Its process may still exist. */
         SILENT,
+        /** The node's process has ended. */
         DEAD;
 
         String text() {

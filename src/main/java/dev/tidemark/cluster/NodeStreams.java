@@ -47,12 +47,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Presents the streams of all shards on this node as those of one server. Each call goes to the shard of its stream,
  * and each subscription to the relays. Any thread.
+ *
+ * <p>An HTTP request for one stream is forwarded to the owner's node before it gets here. So the shard is usually on
+ * this node. If it has just left, a write fails as unavailable, and most reads call the new owner. Other requests
+ * aren't forwarded, so their methods always use {@link #anywhere}.
  */
 public final class NodeStreams implements Ingest, Reads, FoldRequests {
     private final Map<Integer, Backend> served;
     private final int shards;
 
-    /** Reads that call a stream's owner, on whichever node that is. */
+    /** Reads that call a stream's owner, on whichever node that is. They follow a shard that moves. */
     private final Reads anywhere;
 
     private final Relays relays;
@@ -216,7 +220,8 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     }
 
     /**
-     * False while so many waits and relays are running that more would crowd appends out of the links between nodes.
+     * False while this node should accept no further subscriptions to many streams. Each running {@link #await} and
+     * each relay may keep a call open on a connection between nodes, and appends need room there too.
      */
     public boolean hasRoomToFollow() {
         return waits.get() + relays.count() < LinkedShards.POLLS_MAX;

@@ -9,9 +9,15 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * The owners of all shards, as this node knows them. The highest epoch wins, wherever it was seen: in the table now or
- * earlier, or in the line that a node's heartbeat writes. So no shard changes its owner because Redis has lost the
- * table or its newest rows. Owned by the node's event loop.
+ * The owners of all shards, as this node knows them. Owned by the node's event loop.
+ *
+ * <p>The cluster's table names owners in two places. A shard's <i>row</i> says which node should serve it, under which
+ * epoch. A node's <i>line</i>, which each heartbeat rewrites, <i>lists</i> the shards that the node really serves,
+ * starts or stops. The highest epoch wins, in whichever place and at whichever time it was seen. So no shard changes
+ * its owner because Redis has lost the table or its newest rows.
+ *
+ * <p>A shard is <i>ownerless</i> if its owner is dead, or hasn't listed the shard for a while. Other nodes may then
+ * take it.
  */
 final class Owners {
     private static final Owner NOBODY = new Owner(0, "");
@@ -28,7 +34,10 @@ final class Owners {
         }
     }
 
-    /** The state of one shard. Times are in watched milliseconds; see {@link NodeLiveness}. */
+    /**
+     * The state of one shard. Times are those of {@link NodeLiveness#watchedMs}, which stands still while Redis is
+     * unreachable.
+     */
     private static final class Shard {
         private Owner owner = NOBODY;
         /** The last time at which the owner's line listed the shard, or the time at which it became the owner. */

@@ -7,7 +7,8 @@ import java.util.Deque;
 /**
  * Records the long pauses between the heartbeats of one node. A node that pauses again and again is slow, not dead.
  * Taking its shards would only add the work of their starts, and slow down the next node. So others wait longer for it,
- * until its pauses are a minute old. Times are watched milliseconds; see {@link NodeLiveness}.
+ * until its pauses are a minute old. Times are those of {@link NodeLiveness#watchedMs}, which stands still while Redis
+ * is unreachable.
  */
 final class Pauses {
     private static final long REMEMBERED_MS = 60_000;
@@ -34,7 +35,11 @@ final class Pauses {
         }
     }
 
-    /** Returns the silence after which this node counts as dead. */
+    /**
+     * Returns the silence after which the node counts as dead. That is {@code cluster.dead_after}, unless the node is
+     * slow. For example, with recent pauses of 2.4, 2 and 1.5 s, the third longest counts, and others wait 4 times 1.5
+     * s.
+     */
     long silenceMsMax(long nowMs) {
         while (!pauses.isEmpty() && nowMs - pauses.getFirst().endMs > REMEMBERED_MS) {
             pauses.removeFirst();

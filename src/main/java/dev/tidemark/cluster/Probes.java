@@ -7,9 +7,10 @@ import java.util.function.LongSupplier;
 /** Probes the ports of silent nodes, and reports the results to {@link NodeLiveness}. Owned by the node's event loop. */
 record Probes(NodeLiveness liveness, Probe probe, EventLoop loop, LongSupplier nowMs) {
     /**
-     * Probes the suspected nodes and the sleepers.
+     * Probes the nodes that have just fallen silent. Also probes the <i>sleepers</i>: dead nodes of an older version,
+     * whose processes may only be paused.
      *
-     * @param refused runs after each refusal by a suspected node
+     * @param refused runs each time that the port of a silent node refuses a connection
      */
     void ask(Runnable refused) {
         for (String node : liveness.suspects()) {

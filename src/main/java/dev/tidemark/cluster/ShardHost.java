@@ -5,6 +5,10 @@ import io.vertx.core.Future;
 /**
  * Starts and stops shards on this node. The running instance of a shard is called its <i>server</i>. Called on the
  * node's event loop.
+ *
+ * <p>In a hand-over, the old owner calls {@link #flush}, the new one {@link #prepare}, the old one {@link #stop}, and
+ * the new one {@link #start}. After an owner's death, there is only the start. A start may result in an interim server.
+ * Its <i>successor</i> is the ordinary server that replaces it on this node, once the archives are fetched.
  */
 public interface ShardHost {
     /** Time without progress after which a start or stop counts as stuck. */
@@ -83,8 +87,8 @@ public interface ShardHost {
     }
 
     /**
-     * True if the last start of a shard has failed because this node's primary of Redis is outdated: the tier shows
-     * that an owner of the shard has moved on to another primary.
+     * True if the last start of a shard has failed because this node's Redis is an outdated primary. A failover has
+     * replaced that Redis, and the tier shows that the shard has had an owner on the new primary.
      */
     default boolean hasLeftPrimary(int shard) {
         return false;

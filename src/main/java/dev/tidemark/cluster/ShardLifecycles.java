@@ -15,33 +15,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The life cycles of the shards on this node. The running instance of a shard is called its <i>server</i>. A server
- * isn't stopped while it starts, and isn't started while it stops. No epoch is started twice, so a new server never
- * looks like its predecessor. Owned by the node's event loop.
+ * Tracks which shards are starting, serving or stopping on this node. {@link Node} decides what should happen, and
+ * {@link ShardHost} does the work. This class lies between the two: it calls the host, and remembers the results for
+ * the node's next decision. Owned by the node's event loop.
  *
- * <p>A failed start has two effects. The node is <i>closed</i> for a while, which means that it accepts no shards
- * ({@link #failedMs}, {@link #closedMs}). And the shard <i>pauses</i> before it asks for its next epoch
- * ({@link #pausing}). That pause is short and fixed, unless this node's primary of Redis is outdated. It then doubles
- * with each failure ({@link #backoffMs}), and the node stays closed for as long.
+ * <p>A shard's <i>server</i> is its running instance under one epoch. It has these stages:
+ *
+ * <pre>
+ *   (none) ──start──> STARTING ──> SERVING ──stop──> STOPPING ──> (none)
+ *                        '──the start fails──> (none)
+ * </pre>
+ *
+ * <p>No epoch is started twice. So after a stop or a failed start, the shard needs its next epoch before it can start
+ * here again.
+ *
+ * <p><b>A hand-over</b> from node A to node B uses this class on both nodes:
+ *
+ * <ol>
+ *   <li>A <i>flushes</i> the shard: it folds and uploads the events, and keeps serving ({@link #ensureFlushed}).
+ *   <li>A <i>offers</i> the shard to B. The offer is a field of A's line in the cluster's table.
+ *   <li>B <i>prepares</i> the start: it copies the shard's archives from the tier ({@link #prepare}). B's line then
+ *       lists the shard as prepared.
+ *   <li>A stops its server, and assigns the next epoch to B ({@link #stop}).
+ *   <li>B starts its server, which then copies only what has changed in the tier ({@link #start}).
+ * </ol>
+ *
+ * <p><b>A failed start</b> has two effects:
+ *
+ * <ul>
+ *   <li>The <em>node</em> accepts no shards for a while, so other nodes get them ({@link #failedLately}).
+ *   <li>The <em>shard</em> pauses before it gets its next epoch, so the start isn't retried in a tight loop.
+ * </ul>
+ *
+ * <p>One cause of failure is special: this node's Redis is an <i>outdated primary</i>. That means that a failover has
+ * replaced it, and the shard has had an owner on the new primary since. A quick retry can't help then. So the shard's
+ * pause doubles with each failure, and the node accepts no shards during that pause either.
  */
 final class ShardLifecycles {
     private static final Logger LOG = LoggerFactory.getLogger(ShardLifecycles.class);
-    /** Time after a failed start in which the node accepts no shards. */
-    private static final long CLOSED_MS_MIN = 2_000;
-    /**
-     * Limit for that time. It doubles with each prepared start that fails, because each of these took a shard from a
-     * node that served it well.
-     */
-    private static final long CLOSED_MS_MAX = 60_000;
+    /** The first and usual value of {@link #notAcceptingForMs}. */
+    private static final long NOT_ACCEPTING_MS_MIN = 2_000;
+    /** The limit up to which {@link #notAcceptingForMs} doubles. */
+    private static final long NOT_ACCEPTING_MS_MAX = 60_000;
     /** Pause after a failed start, before the shard gets its next epoch. */
     private static final long START_AGAIN_MS = 500;
-    /**
-     * Limit for the pause after a failed start. The pause doubles while the node is connected to an outdated primary of
-     * Redis, which only an operator or a failover ends.
-     */
+    /** The limit up to which that pause doubles while this node is connected to an outdated primary. */
     private static final long START_AGAIN_MS_MAX = 8_000;
-    /** Time for which a finished flush counts as recent. */
-    private static final long FLUSHED_MS = 5_000;
+    /** Time for which a finished flush is recent enough for a hand-over. A later hand-over flushes again. */
+    private static final long FLUSH_VALID_MS = 5_000;
     /** Pause after a preparation that failed. */
     private static final long PREPARE_AGAIN_MS = 1_000;
 
@@ -49,22 +70,23 @@ final class ShardLifecycles {
     private final EventLoop loop;
     private final Clock clock;
 
-    /** Called after each change of a server's stage, and when a flush or a preparation has ended. */
+    /** Called when a start, a stop or a flush has ended, and when a preparation has succeeded. */
     private final Runnable onChange;
 
     /** Called when a stop begins, before the server gets the request to stop. */
     private final Runnable onStop;
 
+    /** The servers on this node, in any stage, by the number of their shard. */
     private final SortedMap<Integer, Hosted> shards = new TreeMap<>();
 
     /** The last epoch that was started here, for each shard. */
     private final Map<Integer, Long> startedEpochs = new HashMap<>();
 
     /**
-     * Shards that are about to leave, each with the end time of its last flush; {@link Long#MAX_VALUE} while the flush
+     * For each shard that was flushed, the time at which its last flush ended; {@link Long#MAX_VALUE} while a flush
      * runs.
      */
-    private final Map<Integer, Long> flushedMs = new HashMap<>();
+    private final Map<Integer, Long> flushEndedAtMs = new HashMap<>();
 
     /** The offered shards whose preparation is running, or has failed and must not be repeated yet. */
     private final Set<Integer> preparing = new HashSet<>();
@@ -72,22 +94,32 @@ final class ShardLifecycles {
     /** The offered shards that are ready to start here, with their next epochs. The node's line lists them. */
     private final SortedMap<Integer, Long> prepared = new TreeMap<>();
 
-    /** The last epoch that was prepared for each shard, also after its offer has ended. */
+    /**
+     * The last epoch that was prepared for each shard. The old owner withdraws its offer when it stops, which removes
+     * the shard from {@link #prepared}. This map keeps the entry, so that {@link #failed} can recognize the start of a
+     * hand-over.
+     */
     private final Map<Integer, Long> preparedEpochs = new HashMap<>();
     /** Shards in the pause after a failed start. */
     private final Set<Integer> pausing = new HashSet<>();
 
-    /** The last pause of each shard whose start failed because it has left this node's primary of Redis. */
+    /**
+     * The length of the last pause of each shard whose last start failed on an outdated primary: 500 ms, 1 s, 2 s and
+     * so on. Other shards have no entry.
+     */
     private final Map<Integer, Long> backoffMs = new HashMap<>();
 
-    /** A description of the last failed start. */
+    /** A description of the last failed start, for operators. */
     private String failure = "";
 
-    /** The current time after a failed start in which the node accepts no shards. */
-    private long closedMs = CLOSED_MS_MIN;
+    /**
+     * The length of the time in which the node accepts no shards. That time begins at {@link #lastFailureAtMs}. The
+     * length doubles with each failed hand-over to this node, and any successful start resets it.
+     */
+    private long notAcceptingForMs = NOT_ACCEPTING_MS_MIN;
 
-    /** The time of the last failed start. */
-    private long failedMs = Long.MIN_VALUE / 2;
+    /** The monotonic time at which a start last failed; far in the past if none has. */
+    private long lastFailureAtMs = Long.MIN_VALUE / 2;
 
     ShardLifecycles(ShardHost host, EventLoop loop, Clock clock, Runnable onChange, Runnable onStop) {
         this.onStop = onStop;
@@ -103,7 +135,13 @@ final class ShardLifecycles {
         STOPPING
     }
 
-    /** @param sinceMs time at which the stage began, or made its last progress */
+    /**
+     * One server. It is <i>stuck</i> if it is starting or stopping, and {@code sinceMs} is {@link ShardHost#STUCK_MS}
+     * ago.
+     *
+     * @param progress the last value of {@link ShardHost#progress} that was seen during the start
+     * @param sinceMs time at which the stage began, or at which {@code progress} last changed
+     */
     private record Hosted(long epoch, Stage stage, long progress, long sinceMs) {}
 
     private long nowMs() {
@@ -147,17 +185,17 @@ final class ShardLifecycles {
 
     /** True while the node accepts no shards, because a start has failed. */
     boolean failedLately() {
-        return nowMs() - failedMs < closedMs || pausing.stream().anyMatch(this::backsOff);
+        return nowMs() - lastFailureAtMs < notAcceptingForMs || pausing.stream().anyMatch(this::backsOff);
     }
 
-    /** True while a shard pauses after a start that failed because the shard has left this node's primary of Redis. */
+    /** True while a shard pauses after a start that failed on an outdated primary. */
     boolean backsOff(int shard) {
         return pausing.contains(shard) && backoffMs.containsKey(shard);
     }
 
     /**
-     * The reason why the last start failed, while that keeps shards from this node or the next start is running;
-     * otherwise empty.
+     * The reason why the last start failed. It is reported as long as the node accepts no shards, or any server starts
+     * or stops. After that, the result is empty.
      */
     String failure() {
         if (!failedLately() && isSteady()) {
@@ -177,10 +215,12 @@ final class ShardLifecycles {
         return serving;
     }
 
-    /** Shards that start or stop, with their epochs, unless they are stuck. */
+    /**
+     * Lists the shards that are starting or stopping, with their epochs, for the node's line. A stuck shard is left
+     * out, so that the other nodes take it over.
+     */
     SortedMap<Integer, Long> changing() {
-        // First restart the timer of each start that has made progress. A stuck shard is left out of the node's line,
-        // so that the other nodes take it over.
+        // A slow start is not stuck while it makes progress, so record any progress first.
         shards.replaceAll((shard, hosted) -> hosted.stage == Stage.STARTING && host.progress(shard) != hosted.progress
                 ? new Hosted(hosted.epoch, hosted.stage, host.progress(shard), nowMs())
                 : hosted);
@@ -194,19 +234,22 @@ final class ShardLifecycles {
     }
 
     /**
-     * Returns true if a flush of a served shard has ended recently, even without success. Otherwise starts one, unless
-     * one is running.
+     * Returns true if a flush of a served shard has ended recently. Otherwise starts a flush unless one is running, and
+     * returns false. The caller asks again after {@link #onChange}.
+     *
+     * <p>A failed flush counts as ended too. A flush only shortens the next owner's start, which finds the remaining
+     * events in Redis.
      */
     boolean ensureFlushed(int shard) {
-        Long endedMs = flushedMs.get(shard);
+        Long endedMs = flushEndedAtMs.get(shard);
         // MAX_VALUE, for a running flush, also counts as recent here, so no second one starts.
-        if (endedMs != null && endedMs > nowMs() - FLUSHED_MS) {
+        if (endedMs != null && endedMs > nowMs() - FLUSH_VALID_MS) {
             return endedMs != Long.MAX_VALUE;
         }
-        flushedMs.put(shard, Long.MAX_VALUE);
+        flushEndedAtMs.put(shard, Long.MAX_VALUE);
         host.flush(shard)
                 .onComplete(done -> loop.post(() -> {
-                    flushedMs.put(shard, nowMs());
+                    flushEndedAtMs.put(shard, nowMs());
                     onChange.run();
                 }));
         return false;
@@ -217,7 +260,12 @@ final class ShardLifecycles {
         return new TreeMap<>(prepared);
     }
 
-    /** Prepares the starts of the offered shards, under the epochs given. Forgets those that aren't offered any more. */
+    /**
+     * Begins to prepare each offered shard that isn't prepared yet, and forgets the prepared shards that aren't offered
+     * any more.
+     *
+     * @param offered all shards that other nodes offer to this one now, each with the epoch under which it would start
+     */
     void prepare(Map<Integer, Long> offered) {
         prepared.entrySet().retainAll(offered.entrySet());
         offered.forEach((shard, epoch) -> {
@@ -227,6 +275,7 @@ final class ShardLifecycles {
         });
     }
 
+    /** Records the result of a preparation. After a failure and a pause, {@link #prepare} may try again. */
     private void prepared(int shard, long epoch, AsyncResult<Void> done) {
         if (done.succeeded()) {
             preparing.remove(shard);
@@ -252,12 +301,17 @@ final class ShardLifecycles {
         return !has(shard) && !canStart(shard, epoch) && !pausing.contains(shard);
     }
 
-    /** True if another server has taken Redis or the tier from a served shard for good. */
+    /** True if the shard's server here must stop, because another owner has shut it out of Redis or the tier. */
     boolean isFenced(int shard) {
         return host.isFenced(shard);
     }
 
-    /** Starts a shard's server; see {@link #canStart}. */
+    /**
+     * Starts a shard's server. The caller has checked {@link #canStart}.
+     *
+     * @param doubted true if a node suspects that Redis has lost events which the previous owner acknowledged. The new
+     *     server then reports a gap to readers, unless the tier shows that it has all events
+     */
     void start(int shard, long epoch, boolean doubted) {
         startedEpochs.put(shard, epoch);
         enter(shard, epoch, Stage.STARTING);
@@ -266,9 +320,9 @@ final class ShardLifecycles {
                 .onComplete(done -> loop.post(() -> {
                     if (done.succeeded()) {
                         enter(shard, epoch, Stage.SERVING);
-                        closedMs = CLOSED_MS_MIN;
+                        notAcceptingForMs = NOT_ACCEPTING_MS_MIN;
                         backoffMs.remove(shard);
-                        // Keep the text of another shard's failed start while that keeps the node closed.
+                        // Keep the text of another shard's failed start while the node accepts no shards because of it.
                         failure = failedLately() ? failure : "";
                     } else {
                         LOG.warn(
@@ -284,12 +338,14 @@ final class ShardLifecycles {
                 }));
     }
 
+    /** Records a failed start: the node accepts no shards for a while, and the shard pauses. */
     private void failed(int shard, long epoch) {
         shards.remove(shard);
-        failedMs = nowMs();
-        // This start was prepared for a hand-over, so it has taken the shard from a node that served it well.
+        lastFailureAtMs = nowMs();
+        // If this start was prepared, another node has stopped a working server for it. Each such failure interrupts
+        // the shard's clients for nothing, so wait longer before accepting the next offer.
         if (preparedEpochs.remove(shard, epoch)) {
-            closedMs = Math.min(CLOSED_MS_MAX, 2 * closedMs);
+            notAcceptingForMs = Math.min(NOT_ACCEPTING_MS_MAX, 2 * notAcceptingForMs);
         }
         pausing.add(shard);
         if (host.hasLeftPrimary(shard)) {
@@ -303,13 +359,20 @@ final class ShardLifecycles {
     /**
      * Stops the server of a served shard.
      *
-     * @param next runs after the stop, while the shard still counts as stopping
+     * @param inOrder true for an orderly stop, which first responds to the appends in progress; false if the server has
+     *     lost the shard already
+     * @param next runs after the stop, even a failed one, while the shard still counts as stopping. A hand-over assigns
+     *     the shard to its target here
      */
     void stop(int shard, boolean inOrder, Supplier<Future<Void>> next) {
         stop(shard, () -> host.stop(shard, inOrder), next);
     }
 
-    /** Stops the server of a shard that no other node takes. {@code spentMs} of the shutdown's time are used up. */
+    /**
+     * Stops the server of a shard that no other node takes, as when the cluster's last node shuts down.
+     *
+     * @param spentMs the part of {@code shutdown_timeout} that has already passed
+     */
     void stopLast(int shard, long spentMs) {
         stop(shard, () -> host.stopLast(shard, spentMs), Future::succeededFuture);
     }

@@ -6,19 +6,27 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Tracks the shards whose newest events may be lost, although nothing in Redis shows it.
+ * Tracks the shards whose newest events may be lost, although nothing in Redis shows it. Owned by the node's event
+ * loop.
  *
- * <p>If Redis comes back with older data, a living owner uploads the events that Redis lacks. An owner that dies
- * together with Redis leaves no trace of them. But the other nodes see the heartbeats in the table go back, so the next
- * owner can report a gap. Each node lists the shards that it suspects in its {@link NodeLine}, for nodes that have
- * started since. Owned by the node's event loop.
+ * <p>After a restart or failover, Redis may <i>go back</i>: it has older data, and lacks acknowledged events. A living
+ * owner notices that, and uploads the events from its memory. This class is for an owner that dies together with Redis:
  *
- * <p>Redis has <i>forgotten</i> an owner if it has gone back to a state from before that owner's start, and so lacks
- * all of its events.
+ * <ol>
+ *   <li>The other nodes see that the heartbeat numbers in the cluster's table have gone back, and that the owner is
+ *       silent. They <i>suspect</i> its shards.
+ *   <li>Each node lists its suspected shards in its {@link NodeLine}, because a node that starts later has seen
+ *       nothing.
+ *   <li>The next owner asks {@link #has} before its start, and reports a gap to readers.
+ *   <li>The suspicion ends when the shard is served again.
+ * </ol>
+ *
+ * <p>A second cause is an interim owner that Redis has <i>forgotten</i>: Redis has gone back to a state from before
+ * that owner's start, and so lacks all of its events. An interim owner can't upload them.
  */
 final class SuspectedLosses {
     /** Time that a living owner needs to reconnect to an older Redis, and to record its losses there. */
-    private static final long MARKED_MS = 5_000;
+    private static final long RECORD_LOSSES_MS = 5_000;
 
     private final NodeLiveness liveness;
     private final Owners owners;
@@ -40,18 +48,18 @@ final class SuspectedLosses {
     void update() {
         for (int shard = 0; shard < owners.count(); shard++) {
             Owner owner = owners.of(shard);
-            // An owner with current heartbeats that serves the shard ends the suspicion. The exception is an interim
-            // owner that Redis has forgotten: its own events are the lost ones.
-            // The second branch raises a suspicion. The owner is silent, and wasn't seen alive long enough after Redis
-            // went back to have recorded what Redis lacks. A node whose first line has just appeared gets time to show
-            // that it is alive.
+            // The first branch ends a suspicion, because the owner is alive and serves the shard. That doesn't apply to
+            // a forgotten interim owner, whose own events are the lost ones.
+            // The second branch begins a suspicion. Redis has gone back, and the owner fell silent before it had time
+            // to record its losses. Two owners are exempt: epoch 0 means that the shard never had one, and a node whose
+            // first line has just appeared gets time to show that it is alive.
             if (liveness.hasFreshHeartbeat(owner.node())) {
                 if (owners.isServed(shard) && !owner.equals(forgotten.get(shard))) {
                     suspected.remove(shard);
                 }
             } else if (owner.epoch() > 0
                     && !liveness.isNew(owner.node())
-                    && liveness.wentBackWithin(owner.node(), MARKED_MS)) {
+                    && liveness.wentBackWithin(owner.node(), RECORD_LOSSES_MS)) {
                 // If Redis came back empty, a new node may have started the shard under epoch 1. This node remembers a
                 // higher epoch, so the new node never counts as the owner here. The shard is served again all the same,
                 // which ends the suspicion.

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Schedules the delivery to the followers of one stream on one event loop. The followers are called members here; they
- * have nothing to do with the members of a spread stream. A
- * <i>round</i> serves each member once, and covers all notifications since the last round.
+ * Schedules the delivery of new events to the followers of one stream on one event loop. The followers are called
+ * <i>members</i> here; they have nothing to do with the members of a spread stream. Each change of the stream requests
+ * a <i>round</i>, which serves each member once. Requests that come before the round begins share that round.
  *
- * <p>A round serves only some members in each task, so that the loop can do other work in between. The pause after a
- * round is four times as long as the round took, but at most {@link #PAUSE_NS_MAX}. Rounds with few members are so
- * short that the pause is skipped.
+ * <p>A round serves only {@code membersPerTurn} members in each task, so that the loop can do other work in between.
+ * The pause after a round is four times as long as the round took, but at most {@link #PAUSE_NS_MAX}. Events collect
+ * during the pause, so the next round delivers more of them at once. Rounds with few members are so short that the
+ * pause is skipped.
  */
 public final class FanOut<M> {
     private static final long PAUSE_NS_MAX = 2_000_000;
@@ -23,11 +24,11 @@ public final class FanOut<M> {
      */
     private static final long PAUSE_NS_MIN = 500_000;
     /**
-     * Departed members that the list tolerates, beyond one for each live member, before it is cleaned between rounds.
+     * The list of members is cleaned between rounds once its departed members outnumber the others by more than this.
      */
     private static final int LEFT_MAX = 16;
 
-    /** The work of a round. */
+    /** The work of a round: {@code begin}, then {@code serve} for each member in the list, then {@code end}. */
     public interface Work<M> {
         void begin();
 

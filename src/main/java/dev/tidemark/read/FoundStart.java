@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The starting point of a subscription that a relay runs, on this node or another.
  *
  * @param cursor the reader's position after the events in {@code first}
+ * @param fromEarliest true to begin at the earliest event, wherever that is when the relay reads
  * @param gap a gap to report before all events; null if there is none
  * @param first events to deliver before those after the cursor
  */

@@ -16,15 +16,28 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Reads the tails of many streams as one page. Tails are first read in parallel, each with a small limit of bytes. A
- * tail that exceeds this limit is read again once all entries before it are ready, so a page exceeds its size by at
- * most one long tail. Runs on the caller's event loop.
+ * Reads the tails of many streams as one <i>page</i>. The page has one entry for each stream, in the order of the
+ * names. It may end before the last name, and the remaining names are then left to the next page. Runs on the caller's
+ * event loop.
+ *
+ * <ol>
+ *   <li>Up to {@link #READS_MAX} <i>first reads</i> run in parallel. Each has a small limit of bytes, so that together
+ *       they fit into a page.
+ *   <li>Results arrive in any order. Each waits until the entries before it are in the page.
+ *   <li>A tail that didn't fit the small limit gets a <i>second read</i> with the client's limit, but only when it is
+ *       next in the page. So a page exceeds its size by at most one long tail.
+ *   <li>The page ends when it has all names or is full, when its time is up, or when memory is short.
+ * </ol>
+ *
+ * <p>Time is counted in the <i>ticks</i> of a timer.
  */
 public final class ManyTails {
+    /** Maximum number of events that a client may request of each stream. */
     public static final int N_MAX = 1_000;
 
     private static final long PAGE_BYTES = 4 << 20;
     private static final int READS_MAX = 32;
+    /** Limit of bytes for the first read of a tail. */
     private static final long SHORT_BYTES = PAGE_BYTES / READS_MAX;
 
     /**
@@ -47,6 +60,7 @@ public final class ManyTails {
      *
      * @param names sorted, without duplicates
      * @param cursors the positions from which unread events are counted
+     * @param n number of newest events of each stream
      * @param bytesMax as for {@link Reads#tail}
      * @param mayRead false for streams that the client has no right to; these are reported as not found
      */
@@ -61,7 +75,9 @@ public final class ManyTails {
     private final Reads reads;
     private final Query query;
     private final ClientMemory memory;
+    /** The memory that is reserved for the entries so far. */
     private final Lease held;
+
     private final EventLoop loop;
     private final Promise<List<TailEntry>> result = Promise.promise();
 
@@ -86,7 +102,9 @@ public final class ManyTails {
     private long pageBytes;
 
     private long allBytes;
+    /** True while a call of {@link #step} is queued on the event loop. */
     private boolean isStepDue;
+
     private Runnable cancelTick = () -> {};
 
     public ManyTails(Reads reads, Query query, ClientMemory memory, EventLoop loop) {
@@ -145,8 +163,8 @@ public final class ManyTails {
             early.clear();
             return;
         }
-        // The next entry has neither a result nor a running read, so its short read was cut. Read it with the full
-        // limit.
+        // If the next name has neither a result nor a running read, found() has dropped the result of its first read.
+        // Start its second read.
         if (page.size() < begun && !underWay.containsKey(page.size())) {
             peek(page.size(), query.bytesMax);
         }
@@ -160,8 +178,8 @@ public final class ManyTails {
     }
 
     /** True if a read that began at this timer tick hasn't yet outlasted a whole interval. */
-    private boolean isRecent(int beat) {
-        return ticks - beat < 2;
+    private boolean isRecent(int beganAtTick) {
+        return ticks - beganAtTick < 2;
     }
 
     /**
@@ -188,6 +206,7 @@ public final class ManyTails {
         }
     }
 
+    /** Starts a read of the tail of the name with this index. The read doesn't keep the stream awake. */
     private void peek(int number, long bytesMax) {
         StreamName name = query.names.get(number);
         underWay.put(number, ticks);
@@ -200,6 +219,7 @@ public final class ManyTails {
                         failure -> ended(number, TailEntry.failed(name, failure)));
     }
 
+    /** Handles a tail that was read with the limit {@code bytesMax}, and builds its entry. */
     private void found(int number, TailAnswer tail, long bytesMax) {
         // A first read has the small limit of bytes. If its tail is incomplete and too short, that limit may be the
         // cause. Drop the result: step() repeats the read with the full limit when the page needs this entry.

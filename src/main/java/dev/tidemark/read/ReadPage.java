@@ -35,7 +35,11 @@ public record ReadPage(
         gaps = List.copyOf(gaps);
     }
 
-    /** Returns this page with only the events in {@code kept}. The others count as skipped. */
+    /**
+     * Returns this page with only the events in {@code kept}. The others count as skipped.
+     *
+     * @param incomparable number of skipped events in which a condition of the filter met a value of another type
+     */
     public ReadPage keeping(List<Slice> kept, long incomparable) {
         return new ReadPage(
                 kept, gaps, cursor, end, bounded, complete, skipped.plus(Skipped.between(events, kept, incomparable)));

@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
  * The interface for all reads of streams. Call it on any Vert.x context. Futures complete on that context, and fail
  * with a {@link dev.tidemark.event.id.Problem} (not found, bad parameter, expired, ahead, generation changed,
  * unavailable).
+ *
+ * <p>Most reads count as a <i>use</i> of their stream, which keeps it from becoming idle for a while. {@link #peek},
+ * {@link #unread}, {@link #await}, {@link #glance} and {@link #seam} don't, so that a client can watch many streams
+ * without keeping them all awake.
  */
 public interface Reads {
     /**
@@ -42,11 +46,13 @@ public interface Reads {
     }
 
     /**
-     * Waits until a stream has something after a cursor or is deleted, or until this node can't be sure that neither
-     * has happened. The call counts neither as a use nor as a follower. Returns {@link Quiet#NO} at once for a stream
-     * that can't become idle.
+     * Waits for a stream's next event, for a subscription that keeps only its cursor so that the stream can be idle.
+     * The result has a seam if the stream still ends at the cursor when the wait is over.
      *
-     * @param after null for the stream's end, without a wait
+     * <p>The result is {@link Quiet#NO} as soon as the stream has something after the cursor, or is deleted. It is also
+     * {@code NO} if this node might miss such a change, or if the stream can't become idle.
+     *
+     * @param after the cursor; null to ask only where the stream ends, without a wait
      * @param waitMs longest wait; 0 for none
      */
     default Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
@@ -103,6 +109,7 @@ public interface Reads {
     /** Reads one event with its exact bytes. Fails with not found, or with expired if the event was pruned. */
     Future<Event> event(StreamName name, String id);
 
+    /** Reads the stream's status: the ends of its archive and live log, with counts and sizes. */
     Future<Seam> seam(StreamName name);
 
     /** Checks whether every event that was ever appended is accounted for. */

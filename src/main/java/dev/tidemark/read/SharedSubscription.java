@@ -15,17 +15,22 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of many subscriptions on a connection. This class wraps an ordinary subscription, and shares the connection with
- * the others through {@link ConnectionScheduler}. While the stream has no new events, it <i>parks</i>: it closes the
- * ordinary subscription and keeps only the cursor, so that the stream can become idle. The subscriber notices neither.
+ * One of many subscriptions on a connection. This class lies between an ordinary subscription and the real subscriber,
+ * and so implements both interfaces. It adds two things, which the subscriber doesn't notice. It takes turns with the
+ * connection's other subscriptions, through {@link ConnectionScheduler}. And it <i>parks</i> while the stream has no
+ * new events: it closes the ordinary subscription and keeps only the cursor, so that the stream can become idle.
  *
- * <pre>
- *   QUEUED ──permit──> STARTING ──hello──> RUNNING
- *     ^                   │ at an idle end    │ no event for a while
- *     '─────news────── PARKED <───────────────'
- * </pre>
+ * <ol>
+ *   <li>QUEUED: waits for a <i>permit</i> from the scheduler, which lets only a few subscriptions start at once.
+ *   <li>STARTING: has the permit, and starts an ordinary subscription. The first call from that subscription is
+ *       {@link #hello}, which names the stream and the cursor. If the stream is idle and has nothing new, a first start
+ *       goes straight to PARKED instead.
+ *   <li>RUNNING: passes events on, until none has come for a while.
+ *   <li>PARKED: waits in {@link Parking}. The next event <i>wakes</i> the subscription, which is then QUEUED again.
+ *   <li>CLOSED: the end, which may follow any state.
+ * </ol>
  *
- * Runs on the connection's event loop.
+ * <p>Runs on the connection's event loop.
  */
 public final class SharedSubscription implements Subscription, Subscriber {
     /** Number of times that the cursor is checked for progress within {@link Parking#idleMs}. */
@@ -52,6 +57,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     /** The request for the next ordinary subscription. Parking replaces it with one that starts at the cursor. */
     private SubscribeRequest request;
 
+    /** The ordinary subscription; null unless the state is STARTING or RUNNING. */
     private @Nullable Subscription running;
     /** The stream that the last hello named to the subscriber; null before the first hello. */
     private @Nullable StreamId greeted;
@@ -59,6 +65,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     /** The cursor at the last parking, which is reported while no ordinary subscription runs. */
     private Cursor parkedAt = NOWHERE;
 
+    /** The stream's status at the last parking, which is reported like {@link #parkedAt}. */
     private Seam parkedSeam = Seam.UNKNOWN;
 
     /**
@@ -83,9 +90,11 @@ public final class SharedSubscription implements Subscription, Subscriber {
         this.subscribe = subscribe;
         this.scheduler = scheduler;
         this.parking = parking;
+        // In the state QUEUED, drained() asks for the permit to start.
         parking.loop.post(this::drained);
     }
 
+    /** Cleans up the current state, and enters the next. Only RUNNING keeps the ordinary subscription. */
     private void enter(State next) {
         leaveState.run();
         leaveState = () -> {};
@@ -122,6 +131,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
         if (state != State.STARTING) {
             return;
         }
+        // Without a seam, the stream may have events after the cursor.
         if (seam == null || !quiet.isIdle()) {
             subscribe();
             return;
@@ -255,6 +265,10 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     // ---- calls from the subscriber
 
+    /**
+     * Called when the connection has room again, or when it is this subscription's turn. A queued subscription asks for
+     * its permit. It goes before the others if it had a hello before, because an event has then woken it.
+     */
     @Override
     public void drained() {
         if (state == State.QUEUED) {

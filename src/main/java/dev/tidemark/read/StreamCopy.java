@@ -14,8 +14,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a part of a stream's archive as one segment, for a backup. The caller pulls the bytes piece by piece, and
- * workers read each piece on demand. Events that have left the local disk are copied from the tier's segment.
+ * Copies a stream's archived events after a position as one segment, for the backup command, which is the <i>client</i>
+ * here. The caller pulls the segment's bytes with {@link #next}, and a worker reads each portion on demand. This class
+ * calls such a portion a <i>piece</i>; it has nothing to do with the pieces of the shared queue.
+ *
+ * <p>Usually the segment is packed from the local archive's files. If the first wanted event has left the local disk,
+ * the bytes come from the tier's segment instead. The client may be of an older version, so the copy is made in a
+ * stored format that the client can read ({@link #inFormat}).
  */
 public final class StreamCopy {
     private final StreamSource source;
@@ -73,8 +78,8 @@ public final class StreamCopy {
     /** Chooses the source of the bytes, the tier or the local disk, and returns the first piece. */
     private byte[] first() throws IOException {
         boolean isJournal = source.stream().name().isJournal();
-        // Some settings of a stream need a certain stored format. Refuse a client that is too old for it. Formats up to
-        // PIECES, or up to GROUPS for a journal, are accepted from any client.
+        // The stream's record shows which stored format its data needs. Refuse a client that is too old for that
+        // format. No client is refused for a format up to PIECES (8), or up to GROUPS (4) if the stream is a journal.
         int needed = FormatMark.neededFor(copy.record());
         if (needed > Math.max(format, isJournal ? StoredFormat.GROUPS : StoredFormat.PIECES)) {
             // Such a client wouldn't mark the backup with the format, so an older server would misread the events.
@@ -87,6 +92,7 @@ public final class StreamCopy {
         Erasure erasure = source.stream().erasure();
         // Erased payloads may still be in the files. Copy these events as blanks.
         copy.blank(erasure);
+        // A client older than the format BLOCKS can't read compressed blocks, so it gets single events.
         if (format < StoredFormat.BLOCKS) {
             copy.withoutBlocks();
         }
@@ -94,7 +100,8 @@ public final class StreamCopy {
         if (copied == null) {
             SegmentPacker local = new SegmentPacker(copy);
             byte[] piece = local.next();
-            // Check the tier again, because the file may have left the disk just before it was read.
+            // Check the tier again. The local file may have been pruned between the first check and the read, and the
+            // piece would then lack its events.
             copied = ofTier(erasure);
             if (copied == null) {
                 pieces = local::next;

@@ -47,11 +47,29 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link Reads} for the streams of one shard. Each call finds the stream, builds a {@link StreamSource} for
- * it, and passes that to the class for this kind of read.
+ * Implements {@link Reads} for the streams of one shard. Most calls have the same three steps:
+ *
+ * <ol>
+ *   <li>Find the stream by its name. The look-up may count as a <i>use</i>, which keeps the stream from becoming idle
+ *       for a while ({@link #useAndRead}, {@link #readWithoutUse}).
+ *   <li>Build a {@link StreamSource}, which is this one read's access to memory, live log and archive.
+ *   <li>Pass the source to the class for this kind of read, such as {@link TailRead} or {@link RangeRead}.
+ * </ol>
+ *
+ * <p>Two kinds of stream have special cases here. An idle stream has no keeper, and <i>opening</i> it wakes it, which
+ * takes requests to Redis. So several methods read its archive alone if that has all events ({@link #endsInArchive}).
+ * An adopted stream may lag: its Redis key has entries that this server hasn't read yet ({@link Ports#behind}). A read
+ * that misses those is marked incomplete.
+ *
+ * <p>A {@link Seam} is a stream's status: the ends of its archive and live log, with counts and sizes.
  */
 public final class StreamReads implements Reads, Audits.Port {
+    /**
+     * A range read of a lagging adopted stream checks at this interval if the stream has caught up, at most
+     * {@link #CATCH_UP_POLLS} times.
+     */
     private static final long CATCH_UP_POLL_MS = 20;
+
     private static final int CATCH_UP_POLLS = 100;
 
     /**
@@ -67,8 +85,11 @@ public final class StreamReads implements Reads, Audits.Port {
     private final ReadLimits limits;
     private final ClientMemory memory;
     private final SeamRead seams;
+    /** Reads the folded events of a short tail from Redis, where that is cheaper than the archive. */
     private final LiveTail liveTail;
+    /** Tracks the running subscriptions, and delivers new events to the followers. */
     private final StreamFeeds feeds;
+
     private final OverhangingLosses.Indexes lossIndexes = new OverhangingLosses.Indexes();
 
     /**
@@ -134,7 +155,10 @@ public final class StreamReads implements Reads, Audits.Port {
                 n, bytesMax, room -> readWithoutUse(name, source -> peek(counted(source, room), n, view, bytesMax)));
     }
 
-    /** Runs the read of a tail with a lease of memory, which may grow to {@code n} events and one page from storage. */
+    /**
+     * Runs the read of a tail with a memory lease, named {@code room} elsewhere in this class. The lease grows with the
+     * read, at most to {@code n} events and one page from storage.
+     */
     private Future<TailAnswer> collectTail(int n, long bytesMax, Function<Lease, Future<TailAnswer>> read) {
         long mostBytes = memory.eventsBytes(n, bytesMax) + memory.pageBytes(TailRead.PAGE_BYTES);
         return memory.collect(MemoryUse.TAILS, mostBytes, read);
@@ -160,10 +184,16 @@ public final class StreamReads implements Reads, Audits.Port {
         return endsInArchive(stream, ports.archives().apply(stream));
     }
 
+    /**
+     * Checks three conditions. The stream is idle, and opening it would find nothing beyond its archive ("whole"). This
+     * node has the archive, which an interim owner doesn't ("here"). And this shard still owns its streams in Redis, so
+     * any append would have come here ("in charge").
+     */
     private boolean endsInArchive(LiveStream stream, ArchiveReader archive) {
         return stream.isIdleAndWhole() && archive.isHere() && ports.tails().isInCharge(stream, ports.tailTimeoutMs());
     }
 
+    /** Reads a tail in the usual way, which opens the stream if necessary. */
     private Future<TailAnswer> ordinaryTail(StreamSource source, int n, View view, long bytesMax) {
         return tail(source, n, view, bytesMax).map(response -> upToDate(source.stream(), response));
     }
@@ -195,6 +225,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return new MergedTail(source, ports.tails(), loop, ports.tailTimeoutMs(), n, view).read(bytesMax);
     }
 
+    /** Hands a tail from storage to the keeper, so that the next read finds these events in memory. */
     private void cacheTail(LiveStream stream, TailAnswer response) {
         if (stream.stripes() == 1 && response.complete() && !response.events().isEmpty()) {
             ports.tails().cacheTail(stream, response.events());
@@ -243,8 +274,9 @@ public final class StreamReads implements Reads, Audits.Port {
     public Future<Glance> glance(StreamName name, Position after, boolean wasOpen) {
         return readWithoutUse(name, source -> {
             LiveStream stream = source.stream();
-            // Use an ordinary read if the stream is open, or if it is closed and not known to be idle. An idle stream
-            // has all its events in the archive, so the code below reads only that.
+            // An idle stream has all its events in the archive, so the last statement reads only that. All other
+            // streams need an ordinary read: open ones, and closed ones that aren't known to be idle. -1 means that the
+            // last ordinal isn't reported.
             if (source.snapshot().isOpen() || !(wasOpen || stream.isIdle())) {
                 return RangeRead.start(source, new PositionRange(after, Position.MAX, Long.MAX_VALUE, false))
                         .map(scan -> new Glance(scan, -1));
@@ -266,8 +298,8 @@ public final class StreamReads implements Reads, Audits.Port {
             Position from = after == null
                     ? Position.ZERO
                     : ReadRange.cursor("cursors", after, source.generation()).position();
-            // Count in the archive alone if it has the whole range, which leaves an idle stream idle. The count starts
-            // from NONE, which is zero. The fallback opens the stream.
+            // If the archive has the whole range, count there, starting from zero (NONE). That leaves an idle stream
+            // idle. Otherwise Unread.read opens the stream.
             return endsInArchive(source.stream())
                             && !Position.max(from, through).isAfter(source.watermark())
                     ? Unread.NONE.plusScan(RangeRead.ofArchive(source, from), through, after == null)
@@ -285,8 +317,10 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     /**
-     * True if a subscription to the stream may park: the stream is idle or can become idle, and this shard would see
-     * its next event.
+     * True if a subscription to the stream may <i>park</i>: stop reading, and keep only its cursor until the next
+     * event. The stream must be idle or able to become idle, and each of its events must be final at once. This node
+     * must have the archive, which an interim owner doesn't. And this shard must still own the stream, or it would miss
+     * the next event.
      */
     boolean mayPark(LiveStream stream) {
         return !stream.isDeleted()
@@ -302,9 +336,9 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     /**
-     * Reads one page of the given stream object, without a look-up by name, and reports all missing events of the range
-     * as gaps. The call doesn't count as a use, and doesn't wait for an expiry. An idle stream is opened only if its
-     * archive may lack something.
+     * Reads one page of a stream that the caller has already found, and reports all missing events of the range as
+     * gaps. There is no look-up by name. So the call doesn't count as a use, and doesn't first delete a stream whose
+     * lifetime is over. An idle stream is opened only if its archive may lack something.
      */
     public Future<ReadPage> pageOf(LiveStream stream, PositionRange range, long bytesMax) {
         StreamSource source = source(stream);
@@ -321,8 +355,8 @@ public final class StreamReads implements Reads, Audits.Port {
             return opened.get();
         }
         // Try the archive alone, which leaves the stream idle. Fall back to opening the stream if the page is
-        // incomplete or has a gap. Do so too if the archive turns out to be readable only up to a position before its
-        // watermark, as after a loss of files.
+        // incomplete or has a gap. Also fall back if the watermark has gone back meanwhile: loading the archive may
+        // show that its newest files are lost.
         Position last = source.archive().watermark();
         return source.onWorker(Executors.callable(source.archive()::open))
                 .compose(ready -> RangeRead.ofArchive(source, range.after()).next(events, bytesMax))
@@ -367,8 +401,8 @@ public final class StreamReads implements Reads, Audits.Port {
         return useAndRead(
                 name,
                 source -> source.open().map(opened -> {
-                    // Read the seam before the snapshot, so that the arrival position covers every event up to the
-                    // seam's frontier.
+                    // Read the seam before the snapshot. The snapshot's newest entry id is then at least as new as the
+                    // seam, and covers every event up to the seam's frontier.
                     Seam seam = seams.of(source);
                     StreamSnapshot snapshot = source.snapshot();
                     return new StreamState(
@@ -429,7 +463,8 @@ public final class StreamReads implements Reads, Audits.Port {
             try {
                 return begin.get();
             } catch (Problem noStream) {
-                // The code below reports this to the subscriber, after its session has received the subscription.
+                // The subscriber must not be called before this method has returned. So the placeholder below tries
+                // again in a later task, and reports the problem then.
             }
         }
         PendingSubscription pending = new PendingSubscription();
@@ -442,7 +477,8 @@ public final class StreamReads implements Reads, Audits.Port {
         // Don't measure the time to the first events, because they may be appended long after the request.
         source.countIn(metrics, null);
         if (request.slow() != SubscribeRequest.Slow.ARCHIVE) {
-            // Such a subscriber counts as slow once its next event has left memory, so keep as many events as allowed.
+            // This subscriber wants to skip events or be closed if it is slow, instead of reading from storage. It
+            // counts as slow once its next event has left memory, so ask memory to keep as many events as allowed.
             source.stream().recordReadDepth(Integer.MAX_VALUE);
         }
         StreamSubscription subscription =
@@ -526,7 +562,9 @@ public final class StreamReads implements Reads, Audits.Port {
         } catch (Problem refused) {
             result = Future.failedFuture(refused);
         }
-        // If an adopted key was recreated during the read, tell the client to reconnect, instead of "not found".
+        // Another program may delete and recreate an adopted Redis key during the read. A new stream then replaces this
+        // one (a renewal), and the read fails with "not found". The name still has a stream, so ask the client to
+        // reconnect instead.
         return stream == null || result.succeeded() || stream.adoption() == null
                 ? result
                 : result.recover(failure -> Future.failedFuture(
@@ -541,6 +579,7 @@ public final class StreamReads implements Reads, Audits.Port {
         return source;
     }
 
+    /** Like {@link #counted(StreamSource)}, and the source also reserves the memory for its events in {@code room}. */
     private StreamSource counted(StreamSource source, Lease room) {
         source.collectIn(room);
         return counted(source);

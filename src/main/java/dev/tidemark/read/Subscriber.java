@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The receiving end of a subscription: a WebSocket or SSE session. Always called on the context that subscribed. */
 public interface Subscriber {
-    /** The first call. The cursor is usable at once. */
+    /**
+     * The first call. It names the stream, the cursor at which the subscription begins, and the stream's status. A
+     * client can resume from that cursor even before any event has come.
+     */
     void hello(StreamId stream, Cursor cursor, Seam seam);
 
     /**
@@ -20,6 +23,7 @@ public interface Subscriber {
      */
     void events(List<Slice> events);
 
+    /** Reports that the subscription has reached the stream's end, and now gets new events as they come. */
     void caughtUp(Cursor cursor);
 
     /**
@@ -28,6 +32,7 @@ public interface Subscriber {
      */
     void sealed(Position through);
 
+    /** Reports that the subscriber no longer keeps up with new events. {@link #caughtUp} follows once it does again. */
     void fellBehind(Cursor cursor);
 
     /**

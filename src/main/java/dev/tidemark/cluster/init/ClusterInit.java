@@ -25,14 +25,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code tidemark cluster init}, which copies a single server's tier into a new cluster's tier. The source
- * is only read. Blocks.
+ * One run of {@code tidemark cluster init}, which copies a single server's tier, the <i>source</i>, into a new
+ * cluster's tier, the <i>target</i>. The source is only read. Blocks. A run has these steps:
  *
- * <p>Objects keep their names below the folder of their shard. So comparing the two listings shows what is left to
- * copy, wherever an earlier run ended. Each shard also gets the source's last claim, the object by which a server
- * became the tier's owner, so that the epochs of its owners are higher than those in the objects' names. After a clean
- * stop, that claim is a {@link StopMark} of the shard's streams, with the server's id reservation. The {@link
- * InitMarker} is written first and last, and keeps nodes from starting in between.
+ * <ol>
+ *   <li>List the source, and check that a cluster can have its streams.
+ *   <li>Write an {@link InitMarker} to the target, which keeps nodes from starting on an unfinished copy.
+ *   <li>Copy each stream's objects into the folder of its shard. They keep their names there, so a comparison of the
+ *       two listings shows what an earlier run has left to do.
+ *   <li>Write a first claim for each shard.
+ *   <li>Rewrite the {@code InitMarker}, so that nodes may start.
+ * </ol>
+ *
+ * <p>The last two steps need a server that has stopped cleanly, or {@code --accept-loss}. So an operator can copy most
+ * objects while the server still runs, then stop the server, and finish with a short second run.
+ *
+ * <p>A <i>claim</i> is a numbered object by which a server becomes a tier's owner, and the names of its uploads have
+ * that number. Each shard's first claim gets the name of the source's last one, so the shard's owners continue with
+ * higher numbers. A clean stop writes a claim too, whose content is a {@link StopMark}. That marker has the server's id
+ * reservation, and a digest of where all archives end.
  */
 public final class ClusterInit {
     /** Maximum number of attempts to list a source, whose server may remove objects meanwhile. */
@@ -43,7 +54,10 @@ public final class ClusterInit {
     private final Options options;
     private final TierMirror mirror;
 
-    /** The young streams in the source's shared queue. */
+    /**
+     * A summary of the young streams in the source's shared queue. They are copied with the queue, and the listing
+     * doesn't show them.
+     */
     private CopiedQueue young = CopiedQueue.NONE;
 
     /**
@@ -131,6 +145,7 @@ public final class ClusterInit {
 
     // ---- before anything is written
 
+    /** Lists the source, and reads its shared queue if it has one. Retries after a failure, but not after a refusal. */
     private TierContents listSource() throws IOException {
         for (int checks = 1; ; checks++) {
             try {
@@ -154,6 +169,7 @@ public final class ClusterInit {
         }
     }
 
+    /** Refuses a source that no server has owned, or that has streams which can't be copied to a cluster. */
     private void checkSource(TierContents contents) throws Refused {
         if (contents.claims().isEmpty()) {
             throw new Refused("--from: " + options.source()
@@ -177,20 +193,25 @@ public final class ClusterInit {
                 "streams of a newer format can't be copied: ");
     }
 
+    /** @param before the marker of an earlier run; null if this run is the first */
     private void checkTarget(@Nullable InitMarker before, TierContents contents) throws IOException {
         mirror.checkTarget(before);
-        if (before != null && !goesOnFrom(before.claim(), contents.claims())) {
+        if (before != null && !continuesHistoryOf(before.claim(), contents.claims())) {
             throw new Refused("tier.url has a copy of another tier, which was at " + before.source()
                     + " before; copy to an empty tier.url");
         }
     }
 
     /**
-     * True if a tier continues the history of a claim: it still has the claim, or has removed it as one of its oldest.
+     * True if the source is still the tier that an earlier run has copied, and not another one at the same URL.
+     *
+     * @param claim the source's newest claim at the time of that run
+     * @param claims the source's claims now, oldest first
      */
-    private static boolean goesOnFrom(String claim, List<Stored> claims) {
-        // A claim's name begins with its number. If the oldest claim that is left has a higher number, this one was
-        // removed for its age. Another claim with the same number shows another history.
+    private static boolean continuesHistoryOf(String claim, List<Stored> claims) {
+        // A claim's name begins with its number, and a tier keeps only its newest claims. Suppose that the earlier run
+        // saw claim 7. If exactly that claim is still there, the tier is the same. If the oldest claim is now 9, claim
+        // 7 was removed for its age. But a claim 7 with another name belongs to another history.
         String epoch = claim.substring(0, claim.indexOf('_') + 1);
         String oldest = claims.get(0).name();
         return claims.stream().anyMatch(one -> one.name().equals(claim))
@@ -198,8 +219,11 @@ public final class ClusterInit {
     }
 
     /**
-     * Returns the marker of a clean stop, if the source has all events that the marker lists; otherwise null. Adds the
-     * streams' ends to {@code ends}.
+     * Returns the marker of the server's clean stop, after checking that the source's archives end where the marker
+     * says. Returns null if there is no marker. A marker that doesn't match is refused, or ignored with
+     * {@code --accept-loss}.
+     *
+     * @param ends receives the end of each stream's archive: its watermark, and its number of lost events
      */
     private @Nullable StopMark verifiedStopMarker(TierContents contents, Map<StreamId, ArchiveCount> ends)
             throws IOException {
@@ -232,8 +256,8 @@ public final class ClusterInit {
     }
 
     /**
-     * Returns the shards that get a stream. Each shard gets the whole shared queue, and its first owner drops the
-     * streams of the others.
+     * Returns the shards that get a stream's objects. That is one shard, except for the shared queue, which is stored
+     * like a stream. Each shard gets the whole queue, and its first owner drops the young streams of other shards.
      */
     private IntStream shardsOf(StreamId stream) {
         return stream.name().isShared()
@@ -244,8 +268,10 @@ public final class ClusterInit {
     // ---- the end
 
     /**
-     * Writes each shard's first claim. Without the marker of a clean stop, the shard's first owner reports a possible
-     * loss.
+     * Writes each shard's first claim. After a clean stop, its content is a {@link StopMark} for that shard's streams.
+     * Otherwise it is empty, and the shard's first owner reports a possible loss.
+     *
+     * @param claim the name of the source's newest claim
      */
     private void claimShards(String claim, @Nullable StopMark mark, Map<StreamId, ArchiveCount> ends)
             throws IOException {

@@ -11,8 +11,10 @@ import java.util.List;
 
 /**
  * A marker object that says that a cluster's tier was copied from a single server's tier or a backup, and that no node
- * has used it yet. The first node removes the marker. It has the location and the fields of another cluster's claim, so
- * a release that doesn't know such markers refuses to start:
+ * has used it yet. The first node checks the marker ({@link #admit}), and removes it.
+ *
+ * <p>An older release knows no such markers, and must not start on the copy. So the marker looks like the claim by
+ * which another cluster owns this tier, and that release refuses it. The real content is in the field {@code init}:
  *
  * <pre>
  * cluster/init.json   {"id":"init","name":"(tidemark cluster init)","shards":0,"redis":"…","init":{"source":"s3://…","state":"COPYING",…}}
@@ -22,7 +24,8 @@ import java.util.List;
  * @param claim the source's newest claim when it was copied; empty for a backup
  * @param cluster {@code cluster.name}
  * @param shards {@code cluster.shards}
- * @param trustsStop true if nodes needn't reach the source
+ * @param trustsStop true if the first node may start although it can't read the source, where it would check that the
+ *     single server has stayed stopped
  * @param run a random id, which distinguishes simultaneous runs
  */
 public record InitMarker(

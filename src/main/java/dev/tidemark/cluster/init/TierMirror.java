@@ -22,13 +22,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies objects into a cluster's tier before its first start, for one run of {@link ClusterInit} or {@link
- * ClusterRestore}. Blocks.
+ * Copies objects into a new cluster's tier, the <i>target</i>, for one run of {@link ClusterInit} or
+ * {@link ClusterRestore}. The <i>source</i> is a single server's tier or a backup. Blocks.
+ *
+ * <p>The caller first checks the target ({@link #readMarker}, {@link #checkTarget}), and writes an {@link InitMarker},
+ * which keeps nodes from starting. {@link #run} then makes the shards' folders match a list of wanted objects. It skips
+ * those that an earlier run has copied. These folders matter here:
+ *
+ * <pre>
+ *   cluster/        the InitMarker; once a node has started, the claims that name the cluster
+ *   shard-N/s/      the objects of a shard's streams
+ *   shard-N/owner/  the claims of a shard's owners
+ *   s/, owner/      the same in a single server's tier; a backup has s/ too
+ * </pre>
+ *
+ * <p>Any of these may also have a {@link FormatMark}, an object that keeps older versions from using newer data.
  */
 final class TierMirror {
+    /**
+     * An object above this size is large. Fewer of those are copied at a time, because they take more memory and disk.
+     */
     private static final long LARGE_BYTES = 1 << 20;
+    /** Maximum number of streams that a refusal names. */
     private static final int NAMES_MAX = 100;
+    /** Progress is reported after every so many bytes, and after every {@link #PROGRESS_OBJECTS} objects. */
     private static final long PROGRESS_BYTES = 1L << 30;
+
     private static final int PROGRESS_OBJECTS = 5_000;
 
     private final ObjectStore source;
@@ -101,6 +120,9 @@ final class TierMirror {
     /**
      * Deletes the objects that aren't wanted any more, and copies the missing ones. Returns false if some have vanished
      * from the source meanwhile.
+     *
+     * @param wanted the source's objects, by the names that they get in the target
+     * @param marker the marker that this run has written
      */
     boolean run(Map<String, Stored> wanted, InitMarker marker) throws IOException {
         List<Stored> there = withoutMarks("shard-");
@@ -108,6 +130,7 @@ final class TierMirror {
         List<Stored> needless = there.stream()
                 .filter(object -> !wanted.containsKey(object.name()))
                 .toList();
+        // Only the objects of streams count as removed, and not the claims that an earlier run has written.
         ParallelRequests.run(
                 target,
                 needless,
@@ -131,6 +154,7 @@ final class TierMirror {
         return copied == missing.size();
     }
 
+    /** Lists the wanted objects that the listing lacks, or has with another size. */
     private static List<Map.Entry<String, Stored>> missing(Map<String, Stored> wanted, List<Stored> listing) {
         Set<Stored> there = new HashSet<>(listing);
         return wanted.entrySet().stream()
@@ -162,8 +186,9 @@ final class TierMirror {
     }
 
     /**
-     * Writes the format's markers, which keep out nodes that can't read the copy. The marker of the whole tier comes
-     * last, and so proves those of the shards.
+     * Gives the target the source's stored format, which keeps out nodes that can't read the copy. Each shard's folder
+     * gets a marker, and then the whole tier. So if the whole tier has its marker, an earlier run has written all of
+     * them.
      */
     void markFormat() throws IOException {
         int format = FormatMark.of(source);
@@ -182,7 +207,9 @@ final class TierMirror {
                 .toList();
     }
 
-    /** Refuses to continue if a node or another run has begun to use the tier. */
+    /**
+     * Checks that the target still has this run's marker. Otherwise a node or another run has begun to use the tier.
+     */
     void checkStill(InitMarker marker) throws IOException {
         if (!marker.equals(readMarker())) {
             throw new Refused("another `tidemark cluster init` works on tier.url; let it end, and run one more");
@@ -193,6 +220,7 @@ final class TierMirror {
         target.putText(InitMarker.NAME, marker.format(), file());
     }
 
+    /** Returns a new path for a temporary file. */
     Path file() {
         return scratch.resolve(UUID.randomUUID() + ".part");
     }
@@ -201,7 +229,10 @@ final class TierMirror {
         return new Outcome(state, streams, copied, copiedBytes, removed);
     }
 
-    /** Warns of each collection that becomes an ordinary stream, because the number of shards changes. */
+    /**
+     * Warns of each collection that becomes an ordinary stream. A collection has one member in each shard, so it can't
+     * go on collecting with another number of shards.
+     */
     void warnOfCollections(Stream<StreamRecord> records) {
         records.filter(record -> record.fixed().isCollection() && record.fixed().spread() != options.shards())
                 .forEach(
