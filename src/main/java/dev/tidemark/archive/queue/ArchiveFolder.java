@@ -19,9 +19,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The folder of one generation of a stream: lists, checks, replaces and removes its roll files. All calls block.
  *
- * <p>A <i>cycle</i> is the number of a roll file's day or hour. The queue library is Chronicle Queue.
+ * <p>The files are read and written by the <i>queue library</i>, Chronicle Queue. A damaged file can make that library
+ * fail, hang or overwrite data, so {@link #tidy} checks the files before the library sees them. An unusable file is
+ * <i>moved aside</i>: it gets a further suffix, so that it is kept but not read.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. The library's <i>end mark</i> is a word that it writes
+ * after the last excerpt of a file once a newer file begins.
  */
 public final class ArchiveFolder {
+    // The suffixes of files that were moved aside: the file is damaged, has no events, or is foreign to this archive.
     public static final String DAMAGED = ".damaged";
 
     public static final String EMPTY = ".empty";
@@ -31,7 +37,10 @@ public final class ArchiveFolder {
 
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveFolder.class);
 
-    /** Directory in which a doubtful file is opened alone, as a trial. */
+    /**
+     * Temporary directory for a <i>trial</i>: a file with an unfamiliar header is opened alone there, to see if the
+     * library can read it.
+     */
     private static final String TRIAL = "trial.tmp";
 
     private final Path path;
@@ -39,10 +48,13 @@ public final class ArchiveFolder {
     private final RollRule rule;
     private final Generation generation;
     private final RemovalLock removals = new RemovalLock();
-    /** Held while an excerpt is written, and during a {@link FrameRepair}. */
+    /** Lock that keeps appends and a {@link FrameRepair} apart, because both write the length words of excerpts. */
     final Object framing = new Object();
 
-    /** All files below this cycle are known to have the queue library's end mark. */
+    /**
+     * All files below this cycle are known to have the library's end mark. Remembering this saves the library from
+     * visiting each old file whenever the archive is opened for appending.
+     */
     private volatile int endedBelow = RollFiles.NONE;
 
     public ArchiveFolder(Path path, RollFiles files, Generation generation) {
@@ -105,12 +117,15 @@ public final class ArchiveFolder {
     }
 
     /**
-     * Renames files that would stop the queue library, make it wait, or make it discard good files. These are roll
-     * files that were never finished or have a bad header, and foreign files with a roll file's suffix. A long file is
-     * repaired instead.
+     * Moves aside the files that would stop the queue library, make it wait, or make it discard good files. These are
+     * roll files that were never finished or have a bad header, and foreign files with a roll file's suffix. A long
+     * file with a bad header is repaired instead, if possible.
+     *
+     * @param blockBytes the size of the library's memory mappings, for a trial
      */
     public void tidy(int blockBytes) throws IOException {
-        // A killed trial leaves a second name of a file, under which erased and pruned events would stay.
+        // A kill during a trial leaves a hard link to a roll file. That link would keep erased and pruned events on the
+        // disk.
         Disk.deleteTree(path.resolve(TRIAL));
         for (String name : names()) {
             if (!name.endsWith(RollFiles.SUFFIX)) {
@@ -137,8 +152,8 @@ public final class ArchiveFolder {
     }
 
     /**
-     * Repairs the damaged headers of long files before the queue library meets them. It would fail, or put an empty file in the place of such a
-     * one.
+     * Repairs the damaged headers of long files before the queue library opens them. The library would fail, or replace
+     * such a file with an empty one.
      *
      * @param cycles those that have a file, rising
      * @return true if a file was changed
@@ -228,7 +243,7 @@ public final class ArchiveFolder {
         removals.remove(() -> Files.deleteIfExists(file(cycle)));
     }
 
-    /** Ends all reading, so that the whole folder can be deleted or renamed. */
+    /** Waits for running reads and refuses later ones, so that the whole folder can be deleted or renamed. */
     public void close() {
         removals.close();
     }

@@ -25,11 +25,14 @@ public abstract class ExcerptReader {
         NOTHING
     }
 
+    /** Every roll file's index has an entry for each multiple of this excerpt number. */
     private static final int INDEX_SPACING = 256;
+    /** Greatest number of such multiples that {@link #jump} tries. */
     private static final int JUMPS_MAX = 256;
-    /** Greatest number of excerpts that a walk backwards reads in a row. */
+    /** Greatest number of excerpts that {@link #back} reads in one group. */
     private static final int GROUP_MAX = 4_096;
 
+    // Each read() of a subclass sets these four: the excerpt, its number in the file, and its byte offsets.
     final Excerpt excerpt = new Excerpt();
     long number;
     long start;
@@ -65,7 +68,7 @@ public abstract class ExcerptReader {
         return end;
     }
 
-    /** Reads an excerpt. */
+    /** Reads the excerpt with this number, counted from 0, in the file of a cycle. */
     public abstract Found read(int cycle, long number);
 
     /**
@@ -112,10 +115,13 @@ public abstract class ExcerptReader {
     }
 
     /**
-     * Steps back from excerpt {@code end} by a distance, as {@link Excerpt#span} counts it. An unreadable excerpt
-     * counts as 1.
+     * Finds the excerpt that lies about {@code distance} events before excerpt {@code end}. Each excerpt counts with
+     * its <i>span</i>: a block with its number of events, and any other or unreadable excerpt as 1. For example, with
+     * blocks of 100 events, {@code end} 10 and {@code distance} 250, the result is 8. Excerpts 8 and 9 span 200, and
+     * one more would exceed the distance.
      *
-     * @return the lowest number from which the excerpts below {@code end} span no more than that; 0 if the file is shorter
+     * @return the lowest number from which the excerpts below {@code end} span at most {@code distance}; 0 if the whole
+     *     file up to {@code end} does
      */
     public long back(int cycle, long end, long distance) {
         long left = distance;

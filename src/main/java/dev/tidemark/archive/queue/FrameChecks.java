@@ -12,11 +12,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides when a long file needs a {@link FrameRepair}, while an archive's files are open. A repair reads the whole file. So it runs once
- * before a reader relies on the file's index, and again where a read fails. Appends and reads at the file's end need none. Any thread.
+ * Decides when a long file needs a {@link FrameRepair}, while an archive's files are open. The repair rebuilds the
+ * header, the index and the length words (<i>frames</i>) by which the queue library, Chronicle Queue, finds a file's
+ * excerpts. It changes nothing in an intact file, so it also serves as the check. But it reads the whole file, so it
+ * runs only on two occasions:
  *
- * <p>That repair rebuilds the header, the index and the length words (frames) by which the queue library, Chronicle
- * Queue, finds a file's excerpts. A <i>cycle</i> is the number of a file's first day.
+ * <ul>
+ *   <li>In advance, once for each file: before the library seeks to the middle of the file, or counts its excerpts.
+ *       Both rely on the index. Appends, and reads at the file's start or end, cause no repair in advance.
+ *   <li>After a read has failed.
+ * </ul>
+ *
+ * <p>A <i>cycle</i> is the number of a file's first day. Any thread.
  */
 final class FrameChecks {
     /** The result of {@link #excerptsOfLong} for a file that is clearly not long. */
@@ -43,7 +50,9 @@ final class FrameChecks {
     /** Repairs the file if that is due. Call this before the library seeks an excerpt through the index. */
     void beforeMove(int cycle, long number) {
         long unchecked = unchecked(cycle);
-        // A read in the file's first group, or in its last two, needs no repair first.
+        // `unchecked` is the file's number of excerpts at its first use. With 100, a seek to one of the excerpts 16 to
+        // 67 causes the repair. A seek to the first group or to the last two doesn't; if that read fails,
+        // afterFailure() repairs the file. NOT_LONG is 0, so no number lies in the range then.
         if (unchecked == UNCLEAR || (number >= GROUP && number < unchecked - 2 * GROUP)) {
             var unused = repair(cycle);
         }
@@ -80,7 +89,10 @@ final class FrameChecks {
         return hasChanged;
     }
 
-    /** The number of excerpts in a long file, by its header and its last key; else {@link #NOT_LONG} or {@link #UNCLEAR}. */
+    /**
+     * Finds out cheaply if a file is long, from its header and the key of its last excerpt. Returns the number of
+     * excerpts for a long file, and otherwise {@link #NOT_LONG} or {@link #UNCLEAR}.
+     */
     static long excerptsOfLong(ArchiveFolder folder, int cycle) {
         Path path = folder.file(cycle);
         try (FileChannel file = FileChannel.open(path)) {
@@ -103,7 +115,7 @@ final class FrameChecks {
             // but its first waypoint, whose key is the event before the file. Otherwise the key is damaged.
             return lastMs >= folder.files().startMs(cycle) || header.count() == 1 ? NOT_LONG : UNCLEAR;
         } catch (IOException e) {
-            // The read itself reports that.
+            // The caller's own read of the file will report this error.
             return NOT_LONG;
         }
     }

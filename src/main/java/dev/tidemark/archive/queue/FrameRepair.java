@@ -19,41 +19,60 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Repairs the structures that the queue library needs to find the excerpts of a long file: the header, the index, and
- * each excerpt's <b>frame</b>, the word with its length. Damage there would hide good excerpts of many days.
+ * Repairs the structures by which the queue library, Chronicle Queue, finds the excerpts of a long file. Damage there
+ * would hide good excerpts of many days.
  *
- * <p>All of these can be derived from the excerpts, which have their own length and CRC. So a scan finds the good
- * excerpts, and the words that differ are overwritten in place. Good excerpts keep their offsets and numbers, so
- * readers and the writer continue as before. Each lost excerpt gets a frame too, and is then an ordinary damaged one.
- * An interrupted repair can be repeated. Blocks; nothing may be appended meanwhile.
+ * <pre>
+ *   header | index | frame, excerpt 0 | frame, excerpt 1 | ... | end mark, if the file is finished | zeros
+ * </pre>
  *
- * <p>The queue library is Chronicle Queue. A file's <i>index</i> has the offset of every 16th excerpt.
+ * <p>A <i>frame</i> is a word of 4 bytes with the length of the excerpt after it. Each frame begins at a multiple of 4.
+ * The <i>header</i> has the number of excerpts and the offset of the last one. The <i>index</i> has the offset of every
+ * 16th excerpt. Each excerpt also has its own length and a CRC, and is <i>good</i> if these are right. So all three
+ * structures can be rebuilt from the excerpts:
+ *
+ * <ol>
+ *   <li>{@link #scan} walks from one good excerpt to the next, and collects their offsets. It notes each wrong frame.
+ *   <li>For damaged bytes between two good excerpts, {@link #numberOf} works out how many excerpts they held.
+ *       {@link #lost} divides the bytes into that many frames. Readers later see ordinary damaged excerpts there.
+ *   <li>{@link #write} computes header and index from the offsets, and overwrites all words that differ, in place.
+ * </ol>
+ *
+ * <p>Good excerpts keep their offsets and numbers, so readers and the writer continue as before. An interrupted repair
+ * can be repeated. Blocks; nothing may be appended meanwhile.
  */
 public final class FrameRepair {
-    /** Size of the filler that keeps the number of a lost excerpt. */
+    /**
+     * The length that a new frame gives to a lost excerpt. Such a frame exists only so that the later excerpts keep
+     * their numbers.
+     */
     public static final int FILLER_BYTES = 4;
 
-    /** No long file is larger. Excerpts without events may exceed its bound. */
+    /**
+     * Upper limit for the data of a long file. It is the highest size that can be configured, plus a margin, because
+     * excerpts without events are still added to a full file.
+     */
     public static final int FILE_BYTES_MAX = FileBounds.BYTES_MAX + (2 << 20);
 
     private static final int FRAME_BYTES = Integer.BYTES;
+    /** The library's end mark, which takes the place of a frame after the last excerpt of a finished file. */
     private static final int END_OF_FILE = 0xc000_0000;
-    /** The JDK keeps a buffer of each read's size off the heap. */
+    /** Limit for one read. It is small because the JDK keeps a buffer of each read's size off the heap. */
     private static final int READ_BYTES = 64 << 10;
 
     private final FileChannel file;
     private final int size;
     private final Excerpt excerpt = new Excerpt();
-    /** The start of the file, as far as it was needed. */
+    /** The file's bytes from offset 0 on, as far as {@link #has} has loaded them. */
     private ByteBuffer bytes = ByteBuffer.allocate(0);
 
     /** The excerpt numbers that header and index know, by offset. */
     private final Map<Integer, Integer> indexed = new HashMap<>();
-    /** Number of excerpts by the header; 0 if that is damaged. */
+    /** Number of excerpts according to the header; 0 if the header is damaged. */
     private final long count;
     /**
-     * The offset of the last excerpt by the header, or the file's size if the header is damaged. No search goes
-     * further.
+     * The offset of the last excerpt according to the header, or the file's size if the header is damaged. No search
+     * goes further.
      */
     private final int lastOffset;
 
@@ -82,7 +101,11 @@ public final class FrameRepair {
         }
     }
 
-    /** Repairs a file if it is long. True if something was written. */
+    /**
+     * Repairs a file if it is long. Returns true if something was written.
+     *
+     * @param cycle the number of the file's first day
+     */
     static boolean run(Path path, RollRule rule, int cycle) throws IOException {
         // One channel reads and writes, because another file may take this one's name meanwhile.
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
@@ -95,7 +118,10 @@ public final class FrameRepair {
         }
     }
 
-    /** True if data lies where each long file has only zeros. A file's length doesn't show that, because it grows in large steps. */
+    /**
+     * True if the file has data beyond {@link #FILE_BYTES_MAX}, and so can't be a long file. The file's length doesn't
+     * show that, because the library extends files with zeros, in large steps.
+     */
     private static boolean isTooLarge(FileChannel file) throws IOException {
         ByteBuffer beyond = ByteBuffer.allocate(READ_BYTES);
         file.read(beyond, FILE_BYTES_MAX);
@@ -126,15 +152,16 @@ public final class FrameRepair {
     }
 
     /**
-     * The offset of the first good excerpt from {@code at} on; -1 if there is none. A payload may contain bytes that
-     * look like an excerpt, so only a damaged frame leads to a search.
+     * The offset of the first good excerpt from {@code at} on; -1 if there is none. Follows the frame where possible. A
+     * search through the bytes is the last resort, because a payload may contain bytes that look like an excerpt.
      */
     private int nextGood(int at) throws IOException {
         if (isGood(at)) {
             return at;
         }
-        // The excerpt at `at` is damaged. Trust its frame if that leads to a good excerpt, or if the header names this
-        // excerpt as the last one. Otherwise search at every multiple of 4.
+        // The excerpt at `at` is damaged, but its frame may be intact. If the frame leads to a good excerpt, that is
+        // the result. If the header names the damaged excerpt as the last one, there is no further one. Otherwise the
+        // frame is suspect too, so search at every multiple of 4.
         int framed = framedEnd(at);
         if (framed > 0 && (isGood(framed) || (at == lastOffset && count > 0))) {
             return isGood(framed) ? framed : -1;
@@ -167,7 +194,11 @@ public final class FrameRepair {
         return excerpt.check(length) && !excerpt.firstKey().isBefore(lastKey);
     }
 
-    /** The number of a good excerpt after a hole, counted back from the next indexed one; 0 if a further hole comes first. */
+    /**
+     * The number of the good excerpt at the offset {@code good}, which follows a hole. Walks forward to an excerpt
+     * whose number the index or the header has, and subtracts the steps. For example, 10 steps to excerpt 32 mean
+     * number 22. If excerpts 0 to 18 came before the hole, the hole had 3. Returns 0 if another hole comes first.
+     */
     private long numberOf(int good) throws IOException {
         long steps = 0;
         for (int at = good; isGood(at); at = after(at, excerpt.length())) {
@@ -181,8 +212,8 @@ public final class FrameRepair {
     }
 
     /**
-     * Writes frames that divide a damaged range into the given number of excerpts, at least one. Existing frames stay
-     * if they fit.
+     * Plans frames that divide the damaged bytes between two offsets into the given number of excerpts, at least one.
+     * The existing frames stay if they fit.
      *
      * @param excerpts 0 or less if the number isn't known
      */
@@ -208,8 +239,8 @@ public final class FrameRepair {
 
     /** The end of the damaged excerpts that follow the last good one. Only zeros and the library's end mark come after it. */
     private int endOfData(int from) throws IOException {
-        // Start after the last excerpt that the header names, and move the end past every later word with data. The
-        // library's end mark isn't data if only a zero follows it.
+        // Start after the last excerpt that the header names, and move the end past every later word that isn't zero.
+        // The exception is the library's end mark, which is recognized by the zero after it.
         int end = Math.max(framedEnd(lastOffset), after(Math.max(from, lastOffset), FILLER_BYTES));
         for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
             int word = bytes.getInt(at);
@@ -235,7 +266,7 @@ public final class FrameRepair {
         return length > 0 && length <= size - offset ? after(offset, length) : -1;
     }
 
-    /** The offset of the next frame, which is a multiple of 4. */
+    /** The offset of the frame that follows an excerpt with this offset and length, rounded up to a multiple of 4. */
     private static int after(int offset, int length) {
         return offset + FRAME_BYTES + length + 3 & ~3;
     }

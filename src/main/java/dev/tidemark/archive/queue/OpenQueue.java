@@ -20,15 +20,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One archive's files, opened in the queue library (Chronicle Queue), with a reference count. Every user keeps them
- * open with {@link #retain}. They close when the owner and all users have released them. Any thread may borrow readers.
- * The owner ensures that only one thread at a time appends.
+ * One archive's roll files, opened in the queue library, Chronicle Queue. The library calls a folder of roll files a
+ * queue; this has nothing to do with the shared queue of young streams.
+ *
+ * <p>The object has a reference count. The caller of {@link #open}, the <i>owner</i>, holds the first reference. Each
+ * other user calls {@link #retain}, and the files close when all have called {@link #release}. To read, any thread may
+ * {@link #borrow} a reader from a small pool. To append, a thread reserves disk space with {@link #space}, and calls
+ * {@link #write}. The owner ensures that only one thread at a time appends.
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. The library's <i>table</i> is its metadata file in the
- * folder.
+ * folder. Its <i>end mark</i> is a word that it writes after the last excerpt of a file once a newer file begins.
  */
 public final class OpenQueue {
-    /** Longest wait of an open queue for something that another process holds. No other process should be there. */
+    /**
+     * The library's timeout for locks and unfinished writes of other processes. It is short, because no other process
+     * should use the folder.
+     */
     private static final long TIMEOUT_MS = 500;
 
     /** Free space that is needed for the library's table, and some more. */
@@ -36,7 +43,7 @@ public final class OpenQueue {
 
     private static final int SPARE_READERS_MAX = 4;
 
-    /** The key of {@link ArchiveFolder#endedBelow} in the library's table. */
+    /** The key under which the library's table stores the cycle below which all files have an end mark. */
     private static final String ENDED_BELOW = "normalisedEOFsTo";
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenQueue.class);
@@ -49,7 +56,10 @@ public final class OpenQueue {
     }
 
     private final ArchiveFolder folder;
-    /** Start of the roll file that is written, so that files follow the time of ids, not the wall clock. */
+    /**
+     * The clock that the library sees. The library chooses the roll file by its clock, but files must follow the
+     * events' ids. So each write first sets this clock to the start of the wanted file's day or hour.
+     */
     private final AtomicLong clockMs;
 
     private final SingleChronicleQueue queue;
@@ -81,16 +91,23 @@ public final class OpenQueue {
     }
 
     /**
-     * Opens the files in the folder, which must have been tidied. On a full disk they are opened for reading only. Even the library's table
-     * is written through a mapping, and that ends a process when there is no space.
+     * Opens the files in a folder, after {@link ArchiveFolder#tidy} has renamed those that would stop the library. On a
+     * full disk they are opened for reading only. The library would otherwise write its table through a memory mapping,
+     * and such a write crashes the process if there is no space.
      *
      * @param newest the highest cycle in the folder, or {@link RollFiles#NONE}
+     * @param blockBytes the size of the library's memory mappings, which it calls blocks. An excerpt may take a quarter
+     *     of that
      */
     public static OpenQueue open(ArchiveFolder folder, int newest, int blockBytes) {
         return open(folder, newest, blockBytes, RollFileHeader.SPACING);
     }
 
-    /** Opens the files like {@link #open(ArchiveFolder, int, int)}, with the spacing of the index for new ones. */
+    /**
+     * Opens the files like {@link #open(ArchiveFolder, int, int)}.
+     *
+     * @param spacing the index spacing for new files
+     */
     public static OpenQueue open(ArchiveFolder folder, int newest, int blockBytes, int spacing) {
         boolean full = folder.path().toFile().getUsableSpace() < FREE_BYTES_MIN;
         if (!full) {
@@ -160,7 +177,10 @@ public final class OpenQueue {
         return codec;
     }
 
-    /** True if the files are open for reading only. The library does that too, without saying so, when it can't write its table. */
+    /**
+     * True if the files are open for reading only. Besides a full disk, that happens if the library can't write its
+     * table, which it doesn't report.
+     */
     public boolean isReadOnly() {
         return full || queue.metaStore().readOnly();
     }
@@ -200,6 +220,8 @@ public final class OpenQueue {
         ExcerptAppender current = appender;
         if (current == null) {
             // A new appender maps each older file to give it an end mark, unless the table says how far that was done.
+            // open() deletes the table, so the folder object remembers that cycle. Put it into the new table, and read
+            // the new value back afterwards.
             if (folder.endedBelow() != RollFiles.NONE) {
                 queue.tableStorePut(ENDED_BELOW, folder.endedBelow());
             }

@@ -12,11 +12,16 @@ import java.nio.file.StandardOpenOption;
  * a mapped write would cause a signal that ends the process. One thread at a time.
  */
 public final class Preallocation implements AutoCloseable {
-    /** Room besides the slice, for the end mark of a file and for rounding up to a page. */
+    /**
+     * Extra room after the excerpts, for the word with which the queue library ends a file, and for rounding up to a
+     * page.
+     */
     private static final int MARGIN = 8 << 10;
     /** Size of a page of the queue library's index. The library puts one between the excerpts now and then. */
     private static final int INDEX_BYTES = 40 << 10;
 
+    // The library writes a 4-byte word before each excerpt and each index page. The word has the length in its low 30
+    // bits. Its top bit is set while the write is unfinished, and in the word that ends a file.
     private static final int NOT_COMPLETE = 0x8000_0000;
     private static final int LENGTH_MASK = 0x3fff_ffff;
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10);
@@ -24,6 +29,7 @@ public final class Preallocation implements AutoCloseable {
     private final Path file;
     private final FileChannel channel;
     private final ByteBuffer header = ByteBuffer.allocate(4).order(ByteOrder.nativeOrder());
+    /** The offset up to which the file's space is known to be allocated. */
     private long zeroedTo;
 
     Preallocation(Path file) throws IOException {

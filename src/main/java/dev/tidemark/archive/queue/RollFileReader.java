@@ -17,8 +17,11 @@ import net.openhft.chronicle.wire.Wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the excerpts of roll files, through the queue library, Chronicle Queue. A <i>tailer</i> is that library's
- * cursor, and a <i>cycle</i> is the number of a file's day or hour.
+ * Reads the excerpts of roll files through the queue library, Chronicle Queue. A <i>tailer</i> is that library's
+ * cursor, and a <i>cycle</i> is the number of a file's day or hour. The library addresses an excerpt by one
+ * {@code long} made of cycle and excerpt number, which is named {@code index} in the code. A <i>file's index</i> is
+ * something else: a table in the file with the offset of every n-th excerpt. A <i>frame</i> is the word before an
+ * excerpt that has its length.
  */
 public final class RollFileReader extends ExcerptReader {
     private final SingleChronicleQueue queue;
@@ -69,8 +72,6 @@ public final class RollFileReader extends ExcerptReader {
         // The read may have failed only because of the tailer's old position. A used tailer reaches a nearby excerpt by
         // scanning from there, and may run into damage. A new one uses the file's index, so try that.
         if (found == Found.NOTHING && moves) {
-            // A used tailer scans to a nearby excerpt from where it was, maybe into damage. A new one uses the file's
-            // index.
             close();
             found = tryRead(cycle, index);
         }
@@ -84,7 +85,10 @@ public final class RollFileReader extends ExcerptReader {
         return found;
     }
 
-    /** True if the frame of the last excerpt is longer than its padding explains, and so hides the next ones. */
+    /**
+     * True if the frame of the excerpt just read is too long: it exceeds the excerpt's own length by more than the
+     * padding of up to 3 bytes. The library would then skip the next excerpts.
+     */
     private boolean isMisframed() {
         return end - start - excerpt.length() >= Integer.BYTES;
     }
@@ -102,6 +106,9 @@ public final class RollFileReader extends ExcerptReader {
         }
     }
 
+    /**
+     * Keeps files from being removed during a call into the library. The caller must call {@code leave()} afterwards.
+     */
     private void enter() {
         if (!folder.removals().enter()) {
             throw new ArchiveException(ArchiveException.Kind.CLOSED, "the archive in " + folder + " is deleted");

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 public final class SearchMarks {
     private static final int SLOTS = 4_096;
     private static final int READS = 64;
-    /** Greatest number of parts that a file is divided into, each of at least {@link #PART_MIN} excerpts. */
+    /**
+     * A file is divided into at most this many equal ranges of at least {@link #PART_MIN} excerpts. The first excerpt
+     * of each range is worth caching.
+     */
     private static final int PARTS_MAX = 2_048;
 
     private static final long PART_MIN = 4_096;
@@ -25,9 +28,13 @@ public final class SearchMarks {
 
     private record Mark(ExcerptAddress address, Position key) {}
 
-    /** Null before the first one, because most archives are opened only to write a few events. */
+    /**
+     * The first cache, a hash table whose entries overwrite each other. Null until its first entry, because most
+     * archives are opened only to write a few events.
+     */
     private volatile @Nullable AtomicReferenceArray<Mark> marks;
 
+    /** The second cache. Here a mark pairs the last event of a read with the address at which the next read begins. */
     private final AtomicReferenceArray<Mark> reads = new AtomicReferenceArray<>(READS);
 
     private final boolean remembers;
@@ -40,7 +47,10 @@ public final class SearchMarks {
         this.remembers = remembers;
     }
 
-    /** True if searches in a file of {@code count} excerpts often pass {@code number}. */
+    /**
+     * True if an excerpt's key is worth caching, because binary searches in a file of {@code count} excerpts often
+     * probe it.
+     */
     public static boolean isMark(long number, long count) {
         // The marks are the multiples of a power of two, chosen so that a file has at most PARTS_MAX of them.
         long part = Math.max(PART_MIN, Long.highestOneBit(count) / (PARTS_MAX / 2));

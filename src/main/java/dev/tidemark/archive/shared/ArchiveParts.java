@@ -30,11 +30,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a young stream's folder and its recent part as one archive. If both have an event, the folder's copy is used.
- * If the newest entries turn out to be lost, the stream's {@link Row} is shortened to match. Any thread; blocks.
+ * Reads a young stream's folder and its recent part as one archive. Any thread; blocks.
  *
- * <p>The stream's <i>summary</i>, in its row, has the totals that the whole archive should have. <i>Totals</i> are the
- * counts of all events up to one point.
+ * <pre>
+ *   events         1 ......... 40 | 41 ... 70 | 71 ... 75 | 76 ... 80
+ *   folder         roll files     |           |           |
+ *   shared queue                  |   body    |   piece   |   piece
+ *                                base
+ * </pre>
+ *
+ * <p>The <i>folder</i> is the directory with the stream's own roll files. Body and pieces are entries of the shared
+ * queue, and are called <i>parts</i> below. A read of events above the folder's end goes like this:
+ *
+ * <ol>
+ *   <li>It takes the current state of the stream's {@link Row}. The <i>summary</i> in that state lists the parts, and
+ *       has the totals that the whole archive should have. <i>Totals</i> are the last id, the last ordinal and the
+ *       counts of events up to one point.
+ *   <li>It loads the parts, newest first, as far back as it needs them.
+ *   <li>It joins them into a small archive in memory, and reads that.
+ * </ol>
+ *
+ * <p>There are three special cases. A <i>move</i> copies the recent part to the folder, so both may have an event; the
+ * folder's copy is used then. A compaction may remove the parts during a read, which then starts over with the new
+ * body. And the newest parts may be unreadable; the summary's end then goes back to the last readable event.
  */
 final class ArchiveParts {
     private final SharedQueue queue;
@@ -48,7 +66,8 @@ final class ArchiveParts {
      * The recent part as it was last loaded, with the state for which it is valid.
      *
      * @param folderOrdinal the folder's last ordinal at that time
-     * @param producersFrom the position in the folder from which producers' requests were known; pruning moves it
+     * @param producersFrom the position from which the folder had to be read at that time to restore the requests of
+     *     producers
      */
     private record Cached(RowState state, long folderOrdinal, Position producersFrom, RecentPart.Loaded loaded) {}
 
@@ -133,16 +152,16 @@ final class ArchiveParts {
             if (loaded.lacksEvents(recent.summary())) {
                 queue.hasLostEvents.set(true);
             }
-            // `left` becomes the end of everything readable. If the recent part ends too early (isShort), the folder
-            // may still have the missing events from a move, so take whichever of the two reaches further.
-            ArchiveTotals left = loaded.archive().totals();
-            ArchiveTotals inFolder = isShort ? folderEnd() : left;
-            left = inFolder.lastOrdinal(0) > left.lastOrdinal(0) ? inFolder : left;
-            if (!recent.summary().isBeyond(left)) {
+            // Find the end of everything readable. If the recent part ends before the summary does (isShort), a move
+            // may have copied the missing events to the folder. So use the folder's end if that is later.
+            ArchiveTotals readable = loaded.archive().totals();
+            ArchiveTotals inFolder = isShort ? folderEnd() : readable;
+            readable = inFolder.lastOrdinal(0) > readable.lastOrdinal(0) ? inFolder : readable;
+            if (!recent.summary().isBeyond(readable)) {
                 return loaded;
             }
-            // The newest events are in neither place. Move the row's end back to `left`, and load that shorter state.
-            queue.rows.cutToReadable(row, state, left);
+            // The newest events are in neither place. Move the summary's end back, and load that shorter state.
+            queue.rows.cutToReadable(row, state, readable);
         }
     }
 
@@ -154,8 +173,8 @@ final class ArchiveParts {
         Cached known = cached.get();
         RowState state = row.state();
         ArchiveTotals end = folderEnd();
-        // The cached result is valid if the stream still exists, its parts are the same, and the folder has neither
-        // grown nor moved its checkpoint of producers. The result must also reach back far enough.
+        // The cached result is valid if the stream still exists, and neither its parts nor its folder have changed. The
+        // result must also reach back far enough for this read.
         if (known != null
                 && row.state().isAlive()
                 && state.hasPartsOf(known.state)
@@ -228,11 +247,15 @@ final class ArchiveParts {
         if (folder != null && !before.isAfter(folder.readableThrough().next())) {
             return folder.readReverse(before, from, eventsMax, bytesMax, sieve);
         }
-        // Load parts, newest first, until they reach below `from` or hold a full page. The page is counted in ordinals,
-        // backwards from top[0]. For a read from the stream's end, that is the last ordinal. Otherwise the ordinal at
-        // `before` is unknown, and top[0] is -1 at first. It then becomes the ordinal at the start of the part that
-        // contains `before`, which errs towards loading more. For example, with top[0] = 70 and a page of 20 events,
-        // loading stops at the first part that starts at or before ordinal 50.
+        // Load parts, newest first, until they reach below `from` or hold a full page. The predicate is called for each
+        // part, with the totals at the part's start.
+        //
+        // The page's events are counted by ordinals, downwards from top[0]. That is an array only so that the lambda
+        // can assign it. Suppose that the parts have events 41-70, 71-75 and 76-80, and that a page has 8 events.
+        // - A read from the stream's end has top[0] = 80. It stops at the part 71-75, because 80 - 70 >= 8.
+        // - A read before event 79 knows that event's id, but not its ordinal. So top[0] is -1 until the part with that
+        //   event is found, and then 75, the ordinal before that part. This may load more than needed: 75 - 70 < 8, so
+        //   the part 41-70 is loaded too.
         long[] top = {before.isAfter(summary.last()) ? summary.count().lastOrdinal() : -1};
         RecentPart.Loaded recent = forReaders(start -> {
             top[0] = top[0] < 0 && start.last.isBefore(before) ? start.lastOrdinal(0) : top[0];
@@ -292,8 +315,9 @@ final class ArchiveParts {
     // ---- other reads
 
     /**
-     * Runs a read for a copy on the excerpts that have the next event above {@code after}: those of the folder, or else
-     * those of the recent part. Returns the value of {@code nothing} if there are no excerpts.
+     * Serves an {@link ArchiveCopy}, which reads raw excerpts, for example for an upload. Runs {@code read} on the
+     * folder if that has events above {@code after}, and otherwise on the recent part. Returns the value of
+     * {@code nothing} if there are no excerpts.
      */
     <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
         if (folder() instanceof ArchiveCopy.Source files && after.isBefore(folderEnd().last)) {
@@ -306,7 +330,10 @@ final class ArchiveParts {
                 : recent.archive().read(nothing, read);
     }
 
-    /** The requests of producers up to W, by stripe: those of the last checkpoint, and those of all later events. */
+    /**
+     * Restores the requests of producers up to W, by stripe. A checkpoint in the archive has the requests up to its
+     * position. Later requests are stored with their events.
+     */
     Map<Integer, List<StoredRequest>> producers() {
         // The needed range begins at the last checkpoint, so load the parts back to there.
         Position from = row.summary().end().producersFrom();

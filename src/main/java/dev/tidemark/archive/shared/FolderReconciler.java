@@ -23,9 +23,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reconciles the folders found at a start with the rows of the shared queue. They can disagree: a kill may have come
- * between the two writes, and the tier's copies have different ages. All calls block, and must precede any use of the
- * streams.
+ * At a start, reconciles the streams' folders with the rows of the shared queue. A <i>folder</i> is a directory with
+ * one stream's record and roll files. A stream may have both a folder and a row, and the two may disagree. A change is
+ * written to one after the other, and a kill may have come in between. Or both were restored from the tier, where their
+ * copies have different ages.
+ *
+ * <p>Usually they agree, and the stream stays young. Otherwise these rules apply, in this order:
+ *
+ * <ol>
+ *   <li>If either has a tombstone, the stream is deleted.
+ *   <li>If they belong to different generations of a name, the one that was created earlier is deleted.
+ *   <li>If their records differ, the one with the higher revision replaces the other.
+ *   <li>If the row doesn't know of the folder, or the folder may have newer events than the row, the stream becomes
+ *       direct ({@link #settle}).
+ * </ol>
+ *
+ * <p>A young stream whose folder has lost its record gets that record back from the row. All calls block, and must
+ * precede any use of the streams.
  */
 public final class FolderReconciler {
     private static final Logger LOG = LoggerFactory.getLogger(FolderReconciler.class);
@@ -37,18 +51,19 @@ public final class FolderReconciler {
     }
 
     /**
-     * Returns the listing without the queue's own folders, and without the folders of young streams. The queue's
-     * tombstones are added to the unfinished deletions.
+     * Reconciles all folders of a listing, and returns a new listing. Its {@code streams} are only the direct streams.
+     * Its {@code unfinished} list has the deleted streams whose data must still be removed, now including those of the
+     * queue. Its {@code bad} list has the folders whose record is still unreadable.
      */
     public StreamRecords.Listing of(StreamRecords.Listing found) {
         List<StreamRecord> streams = new ArrayList<>();
         List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
         Consumer<StreamRecord> take = folder -> {
-            // `counts` is the record that stands for this folder; null for the queue's own folders and for young
+            // `valid` is the record that counts for this folder; null for the queue's own folders and for young
             // streams.
-            StreamRecord counts = folder.id().name().isShared() ? null : reconcile(folder);
-            if (counts != null) {
-                (counts.deleted() ? unfinished : streams).add(counts);
+            StreamRecord valid = folder.id().name().isShared() ? null : reconcile(folder);
+            if (valid != null) {
+                (valid.deleted() ? unfinished : streams).add(valid);
             }
         };
         found.streams().forEach(take);
@@ -56,7 +71,6 @@ public final class FolderReconciler {
         unfinished.addAll(queue.catalog().tombstones());
         List<StreamRecords.BadRecord> bad = new ArrayList<>(found.bad());
         for (StreamRecord completed : addMissingRecords(found)) {
-            // A folder that only lacked its record may have more than the row.
             if (bad.removeIf(one -> isFolderOf(completed.id(), one))) {
                 // This folder was listed as bad only because it lacked its record, which is written now. It may have
                 // more events than the row, so reconcile it like the others.
@@ -112,18 +126,20 @@ public final class FolderReconciler {
         Summary summary = row.summary();
         Base base = summary.base();
         ArchiveAppender folder = queue.folders.of(record);
-        // The usual case: the row has a base, no fold has gone to the folder since, and the folder isn't known to be
-        // ahead. Then the row knows the stream's end, and the stream stays young.
+        // The usual case: the row has a base, so it knows of the folder. The base isn't flagged as direct, so no fold
+        // has bypassed the queue. And the folder's end, as far as it is known without opening the folder, doesn't lie
+        // beyond the row's end. The stream stays young.
         if (base != null && !base.isDirect() && !isAhead(folder.knownTotals(), summary)) {
             return;
         }
         folder.open();
+        // Repair damaged events in the folder while the queue still has a copy of them.
         attempt(record, () -> new MoveRepair(queue, row, folder).run());
         // In all other cases the stream becomes direct. The three branches differ in what the folder still needs.
         if (!summary.isBeyond(folder.totals())) {
-            // The folder has all events. recordDirect() writes an entry that says so. If that write fails, the stream
-            // may stay young, because its row is right until the folder grows. But a folder that is ahead already
-            // forces the change.
+            // The folder has all events. recordDirect() writes an entry that says so. If that write fails, and folder
+            // and row have the same end, the stream stays young, because its row is still right. If the folder has more
+            // than the row, the stream must become direct even without the entry.
             if (attempt(record, () -> queue.moves.recordDirect(row)) || isAhead(folder.totals(), summary)) {
                 queue.moves.becomeDirect(row);
             }
@@ -131,8 +147,8 @@ public final class FolderReconciler {
             // The folder is the one that the base refers to, but lacks the newest events. Append them.
             attempt(record, () -> queue.moves.leave(row, new byte[0], UnaryOperator.identity()));
         } else {
-            // The row has no base, so the folder is left from an interrupted first move, and the queue has all events.
-            // Write the folder anew, unless it has everything that is still readable.
+            // The row has no base. So a kill has interrupted the first copying of events to the folder, and the queue
+            // still has them all. Write the folder anew, unless it has everything that is still readable.
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
             SmallArchive all =
                     new ArchiveParts(queue, row, record.id()).unmoved().archive();
@@ -157,6 +173,7 @@ public final class FolderReconciler {
         }
     }
 
+    /** True if a folder's end lies beyond the end that the row's summary has. */
     private static boolean isAhead(ArchiveTotals folder, Summary summary) {
         // Compare the ids as well as the ordinals. A folder from the tier may have events whose ordinals the row counts
         // as lost.

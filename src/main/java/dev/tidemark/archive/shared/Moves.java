@@ -30,25 +30,38 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves a stream's events between the shared queue and its folder. A young stream's newest events, its recent part, lie
- * in the queue. The recent part begins at the base, and the folder has all events up to there. The row is the stream's
- * state in memory. There are four operations:
+ * Moves a stream's events between the shared queue and its <i>folder</i>, the directory with the stream's own roll
+ * files. A young stream's newest events, its recent part, lie in the queue. The recent part begins at the base, and the
+ * folder has all events up to there. The stream's row in memory has a {@link Summary} with the base and the totals.
  *
- * <pre>
- *   move    the folder gets the recent part, which stays as it is
- *   raise   the base becomes the folder's end, once the tier has that. The recent part loses the moved events
- *   leave   the folder gets everything, and the stream is direct. Its row goes once the tier has the folder
- *   enter   a direct stream gets a row, whose base is the folder's end
- * </pre>
+ * <p>The usual case has two steps. Suppose that the base is at event 40, and the recent part has events 41 to 70.
  *
- * <p>A move is <i>unfinished</i> from "move" until "raise": the folder then has events above the base. The operations
- * block, and run on the stream's lane of the fold, between two folds. No other change of the stream may be requested
- * meanwhile. Any thread may ask which streams are due.
+ * <ol>
+ *   <li><b>Move.</b> The recent part has grown too large, so {@link #move} appends 41 to 70 to the folder. The queue
+ *       keeps these events too, and the base stays at 40. The move is now <i>unfinished</i>.
+ *   <li><b>Raise.</b> The folder is uploaded to the tier. Then {@link #raiseIfCopied} writes an entry that sets the
+ *       base to 70, and drops 41 to 70 from the recent part. Without a tier, this step follows at once.
+ * </ol>
  *
- * <p>A stream keeps its row through a move only if two conditions hold. The queue stores each fold as an entry of its
- * own, a piece ({@link SharedQueue#writesPieces}). And the stream is <i>plain</i>: its events arrive in their final
- * order, and it is neither adopted nor a member ({@link QueueHost#isPlain}). Any other stream leaves instead. A summary
- * is <i>certain</i> unless events after its last one may be lost ({@link Summary#isCertain}).
+ * <p>The second step waits because the tier gets queue and folder separately. Otherwise the tier could have a queue
+ * that has dropped the events, and a folder that doesn't have them yet.
+ *
+ * <p>Two more operations change the kind of the stream:
+ *
+ * <ul>
+ *   <li><b>Leave.</b> The folder gets all events, and the stream becomes direct. The queue's background work removes
+ *       the row once the tier has the folder.
+ *   <li><b>Enter.</b> A direct stream becomes young. It gets a row whose base is the folder's end.
+ * </ul>
+ *
+ * <p>Move and raise need stored format 8, in which each fold is an entry of its own ({@link SharedQueue#writesPieces}).
+ * They also need a <i>plain</i> stream: its events arrive in their final order, and it is neither adopted nor a member
+ * ({@link QueueHost#isPlain}). Any other stream leaves instead. A summary is <i>certain</i> unless events after its
+ * last one may be lost ({@link Summary#isCertain}).
+ *
+ * <p>The shard calls {@link #checkTier} and {@link #takeDue} periodically, on any thread, and then {@link #tend} for
+ * each due stream. The four operations block, and run on the stream's lane of the fold, between two folds. No other
+ * change of the stream may be requested meanwhile.
  */
 public final class Moves {
     private final SharedQueue queue;
@@ -60,7 +73,9 @@ public final class Moves {
      */
     private volatile boolean hasFailedEntry;
 
-    // Guarded by this. The streams that have waited longest come first.
+    // The three work lists. A stream usually passes them in this order. After tend() has moved its events, it goes from
+    // `due` to `awaitingTier`. Once checkTier() finds them uploaded, it goes to `readyToRaise`, and tend() then raises
+    // its base. Guarded by this. In each list, the stream that has waited longest comes first.
     /** Streams whose recent part is too large, or whose move an earlier process left unfinished. */
     private final Set<Row> due = new LinkedHashSet<>();
 
@@ -77,21 +92,22 @@ public final class Moves {
     // ---- what is due
 
     /**
-     * Queues a stream for {@link #tend} if its recent part is too large, or its move is unfinished. Called after a
-     * fold, and before the stream becomes idle.
+     * Adds a stream to {@link #awaitingTier} if its move is unfinished, or else to {@link #due} if its recent part is
+     * too large. Called after a fold, and before the stream becomes idle.
      */
     void queueIfDue(Row row, Summary summary) {
-        boolean isOpen = hasUnfinishedMove(row, summary);
-        if (isOpen || isLarge(summary)) {
+        boolean isUnfinished = hasUnfinishedMove(row, summary);
+        if (isUnfinished || isLarge(summary)) {
             synchronized (this) {
-                (isOpen ? awaitingTier : due).add(row);
+                (isUnfinished ? awaitingTier : due).add(row);
             }
         }
     }
 
     /**
-     * Called at a stream's first use. Queues an unfinished move of an earlier process, so that the moved events are
-     * read back before their upload.
+     * Called at a stream's first use after a start or after being idle. The server may have stopped between a move and
+     * its raise. The stream then becomes due at once, without waiting for the tier. So {@link #resume} reads the moved
+     * events back early, and repairs damage while the recent part still has a good copy.
      */
     void opened(Row row) {
         if (hasUnfinishedMove(row, row.summary())) {
@@ -132,8 +148,9 @@ public final class Moves {
     }
 
     /**
-     * True if a move needn't wait any longer: the tier has the folder, the stream is no longer young, or its folder
-     * isn't in memory.
+     * True if a stream can leave {@link #awaitingTier}. Usually that is because the tier has the folder up to its end.
+     * The wait also ends if the stream is deleted or direct by now. And it ends if the folder's archive object isn't in
+     * memory, so that its end is unknown here; {@link #tend} then opens the folder and checks again.
      */
     private boolean isCopied(Row row) {
         ArchiveAppender folder = queue.folders.find(row.id());
@@ -175,8 +192,8 @@ public final class Moves {
                 move(row);
             }
         } catch (ArchiveException e) {
-            // Queue the stream again. An unfinished move keeps the stream from becoming idle, so it can't wait for the
-            // next fold.
+            // A failed move is normally retried after the stream's next fold. But an unfinished move keeps the stream
+            // from becoming idle, and there may be no next fold. So put such a stream back on the list.
             if (row.isYoung() && hasUnfinishedMove(row, row.summary())) {
                 synchronized (this) {
                     awaitingTier.add(row);
@@ -195,8 +212,8 @@ public final class Moves {
      *
      * @param olderThan events before this position have expired
      * @param bytesMax the limit for the archive's size
-     * @return the last position of the file that a move would make prunable, if the move isn't due or possible yet;
-     *     otherwise {@link Position#MAX}
+     * @return {@link Position#MAX} if the move has happened, or wouldn't help. If the move must wait, the last position
+     *     of the file that it would make prunable
      */
     Position beforePrune(Row row, Position olderThan, long bytesMax) {
         StreamId id = row.id();
@@ -237,7 +254,8 @@ public final class Moves {
                         ? () -> move(row)
                         : () -> leave(row, new byte[0], UnaryOperator.identity());
         if (folder != null && hasFile) {
-            // The move lets a file be pruned, so it may use the disk's reserve.
+            // Ordinary writes must leave some disk space free. This move lets a file be pruned, so makingRoom() allows
+            // it to use some of that space.
             folder.makingRoom(move);
         } else {
             move.run();
@@ -246,9 +264,12 @@ public final class Moves {
     }
 
     /**
-     * True if only the row knows of a loss at the stream's end. A folder has no field for such a loss, so making the
-     * stream direct would forget it. The stream's next opening stores the loss in the record, which a folder has too.
-     * Until then, the row still counts lost ordinals, or the record has no loss that reaches far enough.
+     * True if only the row knows of a loss after the stream's last event. Making the stream direct would forget that
+     * loss, because the row is dropped, and a folder has no field for the loss.
+     *
+     * <p>The stream's next opening copies the loss into the stream's record, which a direct stream keeps. The loss
+     * counts as stored once both of these hold: {@code ordinalBeforeLoss} is back at 0, and the record has a loss that
+     * reaches at least as far as the row's.
      */
     private static boolean hasUnstoredLoss(Summary summary, StreamRecord record) {
         StoredLoss stored = record.loss(0);
@@ -262,7 +283,7 @@ public final class Moves {
         return new ArchiveParts(queue, row, row.id());
     }
 
-    // ---- the recent part stays
+    // ---- move and raise
 
     /**
      * Copies the events that the folder lacks from the recent part to the folder, and raises the base if the tier
@@ -279,12 +300,14 @@ public final class Moves {
             var unused = queue.folder(row.id()).verify();
         }
         SmallArchive unmoved = parts(row).unmoved().archive();
-        // Don't move while events at the end may be lost. Readers get a gap together with the next event, so the loss
-        // and that event must be on the same side of the base.
+        // Don't move while events after the last one may be lost. Readers get the gap for a loss together with the next
+        // event, which doesn't exist yet. A move now could put the loss into the folder, and that event would later lie
+        // in the recent part.
         if (!row.summary().isCertain() || unmoved.bytes().length == 0) {
             return;
         }
-        // Announce the move to the shard, which may refuse by throwing. endMove reports that the folder has the events.
+        // Announce the move to the shard, which may refuse by throwing. Running endMove reports to the shard that the
+        // folder has the events, so that they are uploaded.
         Runnable endMove = queue.host().beginMove(row.id());
         if (isFirst) {
             queue.rows.mark(row, Mark.FOLDER_BEGUN);
@@ -296,7 +319,9 @@ public final class Moves {
         try {
             raiseIfCopied(row);
             if (!row.hasFolder()) {
-                // The tier lacks the new folder. An empty base records that the folder exists, and drops no event.
+                // This was the stream's first move, and the base couldn't rise yet, usually because the tier lacks the
+                // folder. hasFolder() is false as long as the row has no base. So write a base at position zero, which
+                // records that the folder exists, and drops no event.
                 queue.writer().writeNow(Change.ofSummary(row, summary -> summary.with(Base.EMPTY)));
             }
         } finally {
@@ -329,8 +354,9 @@ public final class Moves {
         ArchiveTotals end = folder.totals();
         Summary before = row.summary();
         if (!endsWithEvent(folder)) {
-            // The folder ends with a record of missing ordinals, because a kill has interrupted an earlier move before
-            // the next event. Move the rest now; move() then tries to raise the base again.
+            // The folder ends with a record of missing ordinals: a kill has interrupted an earlier move between that
+            // record and the next event. The base can't lie there. So move the rest now; move() then calls this method
+            // again.
             if (before.isCertain() && before.last().isAfter(end.last)) {
                 move(row);
             }
@@ -365,22 +391,27 @@ public final class Moves {
                                 above.ranges().stream().noneMatch(range -> range.last() == count.lastOrdinal()));
     }
 
-    /** Measures an open folder for its {@link Base}. */
+    /**
+     * Collects the facts that retention needs about an open folder. The {@link Base} stores them, so that retention
+     * needn't open the folder of an idle stream.
+     */
     Base.Size size(StreamId id, ArchiveAppender folder, Summary summary) {
         boolean hasOlderFile = folder.bytes() > folder.newestFileBytes();
         Position earliest = queue.host().earliest(id, folder);
         Base base = summary.base();
         LongFiles.Extent longFile = hasOlderFile ? folder.oldestLongFile() : null;
-        // The second argument is the stream's oldest event, also in the tier. If that isn't known now, the old base's
-        // value stays. The third is an event from the last day of the oldest file on this disk. It is zero if the
-        // folder has only one file, because the newest file never leaves the disk.
+        // The three values are:
+        // - the folder's bytes on disk;
+        // - the stream's oldest event, including the tier. If that is unknown now (zero), the old base's value stays;
+        // - an event from the last day of the oldest file on this disk, which shows when that file may be removed. It
+        //   is zero if the folder has only one file, because the newest file is never removed.
         return new Base.Size(
                 folder.bytes(),
                 earliest.equals(Position.ZERO) && base != null ? base.size().earliest() : earliest,
                 longFile != null ? longFile.last() : hasOlderFile ? folder.earliest() : Position.ZERO);
     }
 
-    // ---- to the folder alone, and back
+    // ---- leave and enter
 
     /** Makes a young stream direct now. Does nothing for another stream. */
     public void leave(StreamId stream) {
@@ -394,17 +425,18 @@ public final class Moves {
      * Writes all of a stream's events to its folder, and makes the stream direct.
      *
      * @param piece the excerpts of the running fold, which are written too; may be empty
-     * @param fits throws if the piece doesn't continue a given summary. Reading the recent part may reveal that its
-     *     end is lost, so this is checked afterwards. The result isn't used
+     * @param checkPiece receives the row's summary, and throws if the piece doesn't continue that summary's end. It is
+     *     called after the recent part was read, because that read may find the newest events lost. Its result is
+     *     ignored
      */
-    void leave(Row row, byte[] piece, UnaryOperator<Summary> fits) {
+    void leave(Row row, byte[] piece, UnaryOperator<Summary> checkPiece) {
         queue.writer().flush();
         StreamId id = row.id();
         EntryHeader header = SharedQueue.living(row.header(), id);
         StreamRecord record = queue.rows.record(header);
         if (!row.hasFolder()) {
             byte[] all = followedBy(parts(row).unmoved(), piece, id);
-            var unused = fits.apply(row.summary());
+            var unused = checkPiece.apply(row.summary());
             // The stream gets its first folder, which is written in one go. The flag FOLDER_BEGUN records that a
             // failure may leave a partial folder behind.
             Runnable endMove = queue.host().beginMove(id);
@@ -414,15 +446,17 @@ public final class Moves {
             becomeDirect(row);
             return;
         }
-        // The stream has a folder. Repair any damage from an earlier move, while the recent part still has those
-        // events. Then record that the row may no longer know the stream's end, before the folder grows.
+        // The stream has a folder. First repair any damage from an earlier move, while the recent part still has those
+        // events. A start usually trusts the row for the stream's end. So before the folder grows beyond that end,
+        // recordDirect() makes the next start open the folder.
         new MoveRepair(queue, row, queue.folder(id)).run();
         Runnable endMove = queue.host().beginMove(id);
         recordDirect(row);
         byte[] unmoved = parts(row).unmoved().archive().bytes();
-        var unused = fits.apply(row.summary());
-        // Write the piece only once the stream is direct. If that write failed earlier, the folder could have events
-        // beyond the row, while folds and reads still rely on the row.
+        var unused = checkPiece.apply(row.summary());
+        // Write the piece last, when the stream is direct. Suppose that the piece were written together with `unmoved`,
+        // and that write failed halfway. The stream would still be young, so folds and reads would rely on the row. But
+        // the folder could have events beyond the row's end.
         queue.folders.extend(record, unmoved);
         endMove.run();
         becomeDirect(row);
@@ -457,9 +491,9 @@ public final class Moves {
             return;
         }
         Position last = folder.verify();
-        // A folder that has lost its newest files ends below W, or below an ordinal that it once had. Its stream stays
-        // direct until those events are folded again. As with any base, the tier must have the folder up to its end,
-        // and that end must be an event.
+        // The folder isn't whole if it has lost its newest files. It then ends below W, or below an ordinal that it
+        // once had, and the stream stays direct until those events are folded again. The other two conditions hold for
+        // every base: the tier has the folder up to there, and the folder ends with an event.
         boolean isWhole = last.equals(folder.watermark()) && folder.verifiedOrdinal(0) <= folder.lastOrdinal(0);
         if (!isWhole || !queue.host().isCopied(id, last) || !endsWithEvent(folder)) {
             return;
@@ -479,8 +513,8 @@ public final class Moves {
         // If events after the folder's end may be lost, the summary takes over that suspicion.
         Position verified = folder.verifiedThrough().isAfter(last) ? folder.verifiedThrough() : Position.ZERO;
         Base base = Base.at(end, size(id, folder, Summary.EMPTY));
-        // The stream may still have a row from an earlier time in the queue. withBody(0, 0, old) declares that row's
-        // body and pieces outdated.
+        // The stream may still have a row from an earlier time in the queue. withBody(0, 0, old) replaces that row's
+        // body and pieces with an empty body.
         writeRow(id, header -> {
             Summary.Parts old = header == null
                     ? Summary.Parts.NONE
@@ -491,6 +525,7 @@ public final class Moves {
         folder.close();
     }
 
+    /** Makes a stream direct in memory, so that its folds and reads go to the folder. Writes nothing. */
     void becomeDirect(Row row) {
         queue.rows.mark(row, Mark.DIRECT);
         direct.add(row);
@@ -499,8 +534,9 @@ public final class Moves {
     /** Writes the entry with which a direct stream becomes young. */
     private void writeRow(StreamId stream, Function<@Nullable EntryHeader, @Nullable EntryHeader> header) {
         Row old = queue.row(stream);
-        // The stream may still have an old row. The upkeep drops the rows in `direct` once the tier has their folders,
-        // and would then drop the new state too. So take the row out of that set, and put it back on failure.
+        // The stream may still have its row from before it became direct. The queue's background work removes each row
+        // in `direct` once the tier has its folder, and would now remove a young stream. So take the row out of that
+        // set first, and put it back if the write fails.
         boolean wasWaiting = old != null && queue.writer().locked(() -> direct.remove(old));
         try {
             queue.writer()
@@ -533,6 +569,7 @@ public final class Moves {
         }
     }
 
+    /** The stream's finish, if that is the folder's last event; otherwise null. */
     private static @Nullable Finish finishOf(ArchiveReader folder) {
         Chunk last = folder.readReverse(Position.MAX, Position.ZERO, 1, 1).events();
         return last.count() == 0 ? null : Finish.of(last.event(last.count() - 1));

@@ -10,14 +10,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Brings a shard's shared queue up to date for a new owner. The queue is a copy from the tier, and Redis has every
- * later change: a stream leaves Redis only when the tier has its newest entry. All calls block, and must precede any
- * use of the streams.
+ * Brings a shard's shared queue up to date after a take-over. The new owner has restored the queue from the tier, whose
+ * copy may lack the old owner's last entries. So streams may have been created, changed or deleted without the queue
+ * showing it. Redis has the records of all such streams, because a stream's data leaves Redis only when the tier has
+ * its newest entry. {@link #catchUp} compares these records with the queue's rows, and writes the differences.
+ *
+ * <p>To <i>bury</i> a stream is to write its tombstone. All calls block, and must precede any use of the streams.
  */
 public final class QueueCatchUp {
     private final SharedQueue queue;
 
-    /** Writes an empty entry. Once the tier has that entry, late uploads of earlier owners are ignored. */
+    /**
+     * Writes an empty entry after the restored ones, which the new owner uploads before it serves. An upload of the old
+     * owner may still arrive later, with other entries under the same numbers. Readers of the tier ignore that upload,
+     * because they follow the segments from which the newest owner has continued.
+     */
     public QueueCatchUp(SharedQueue queue) {
         this.queue = queue;
         if (queue.inTier().entries() != null && queue.log().end() > 0) {
@@ -41,7 +48,8 @@ public final class QueueCatchUp {
      *
      * @param inRedis records and tombstones
      * @param defaults settings of streams that don't set their own
-     * @return the records that need folders
+     * @return the records that don't belong into the queue, which the caller must store in folders: those of direct
+     *     streams, and the tombstones of streams that the queue doesn't know
      */
     public List<StreamRecord> catchUp(Collection<StreamRecord> inRedis, StreamSettings defaults) {
         List<StreamRecord> folders = new ArrayList<>();

@@ -14,7 +14,24 @@ import org.jspecify.annotations.Nullable;
  * Creates, changes and deletes the streams of a shared queue. Any thread. Futures complete on any thread, once the
  * change is fsynced.
  *
- * <p>To <i>bury</i> a stream is to write its tombstone. A <i>move</i> copies a young stream's events to its folder.
+ * <p>Each change is one <i>entry</i> of the queue. A stream's <i>folder</i> is the directory with its own roll files,
+ * and a <i>move</i> copies a young stream's events there. To <i>bury</i> a stream is to write its tombstone.
+ *
+ * <p>The deletion of a stream without a folder calls these methods in order:
+ *
+ * <ol>
+ *   <li>{@link #bury} writes the tombstone. The caller then deletes the stream's keys in Redis.
+ *   <li>{@link #removeFailedMove} deletes a partial folder, if there is one.
+ *   <li>{@link #remove} drops the tombstone.
+ * </ol>
+ *
+ * <p>If the stream has a folder, the folder's tombstone is written first, and decides. The calls are then:
+ *
+ * <ol>
+ *   <li>{@link #buryWithFolder} writes a tombstone into the queue too. The deletion goes on if that fails.
+ *   <li>{@link #finishBurying} makes up for such a failure, before the folder's copy in the tier is deleted.
+ *   <li>{@link #removeWithFolder} drops the queue's tombstone, just before the folder's is removed.
+ * </ol>
  */
 public final class QueueChanges {
     private final SharedQueue queue;
@@ -67,7 +84,6 @@ public final class QueueChanges {
         // Make sure that the newest entry is readable, while Redis still has the stream.
         new ArchiveParts(queue, row, stream).checkEnd();
         rows.makeIdle(row);
-        // An entry is needed only if the folder's size has changed, or the summary doesn't know of the loss yet.
         Summary now = row.summary();
         // Events were moved to the folder, but the base isn't raised yet. Queue the stream for that step.
         if (queue.moves.hasUnfinishedMove(row, now)) {
@@ -99,9 +115,9 @@ public final class QueueChanges {
     }
 
     /**
-     * Writes a tombstone for a stream whose folder has just got one, if the stream still has an entry. The tier may
-     * have only a part of the folder. So the queue's copy must show the deletion until the tier has dropped the folder:
-     * see {@link #removeWithFolder}.
+     * Writes a tombstone for a stream whose folder has just got one, if the stream still has a row. The tier may have
+     * only a part of the folder. Without a tombstone in the tier's copy of the queue, a start from the tier could bring
+     * that part back. So this tombstone stays until {@link #removeWithFolder}.
      */
     public CompletableFuture<Void> buryWithFolder(StreamId stream) {
         Row row = queue.row(stream);

@@ -8,7 +8,12 @@ import java.util.Objects;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Compares a shared queue with its copy in the tier, and says which entries the copy needs. Any thread. */
+/**
+ * Relates a shared queue to its copy in the tier. The queue is a log of numbered <i>entries</i>, and is uploaded like a
+ * stream whose events are these entries. So a position in the queue has an entry's number as its milliseconds. This
+ * class translates the end of that copy into the progress of each young stream, and reports to the uploader which
+ * entries are urgent or outdated. Any thread.
+ */
 public final class QueueInTier {
     private final SharedQueue queue;
     private final Rows rows;
@@ -23,22 +28,25 @@ public final class QueueInTier {
         queue.log().copy = copy;
     }
 
-    /** False if the tier has entries that this queue never had, as after an older copy of the data directory. Blocks. */
+    /**
+     * False if the tier has entries that this queue never had, as after a start from an older copy of the data
+     * directory. Blocks.
+     */
     public boolean continuesCopy() {
         return !queue.exists() || queue.log().continuesCopy();
     }
 
     /**
-     * The position up to which the tier has a stream through the queue's copy, also during a move; {@link
-     * Position#ZERO} for a stream without a row.
+     * The position up to which the tier has a young stream's events, judging by the queue's copy; {@link Position#ZERO}
+     * for a stream without a row. The events up to the stream's base lie only in its folder. So the result is also zero
+     * while the tier lacks the folder up to the base.
      *
      * @param copied the end of the queue's copy
-     * @param hasFolder true if the copy of a folder reaches a position. The recent part counts only if that copy
-     *     reaches the base
+     * @param hasFolder tests if the tier has a stream's folder up to a position
      */
     public Position copiedOf(StreamId stream, Position copied, BiPredicate<StreamId, Position> hasFolder) {
-        // An entry's number is stored as the milliseconds of its position. The end is zero until the tier has been
-        // listed; until then, keep the end that the restored queue had.
+        // Remember the copy's end for the rows. `copied` is zero until the tier has been listed. Until then, keep the
+        // end that the queue had when it was restored.
         if (!copied.equals(Position.ZERO)) {
             rows.copiedThrough = copied.ms();
         }
@@ -64,7 +72,7 @@ public final class QueueInTier {
         return queue.exists() ? queue.log().entries() : null;
     }
 
-    /** The entries up to here are outdated, also in a copy. */
+    /** The last entry that a compaction has removed from the disk. The tier may drop the entries up to here too. */
     public Position cut() {
         return SharedLog.at(queue.log().pruned());
     }

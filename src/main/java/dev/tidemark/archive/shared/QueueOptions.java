@@ -9,7 +9,7 @@ import java.util.function.Predicate;
  * <p>Stored format 6 brought the queue. Format 8 adds pieces, so that a fold needn't rewrite the stream's earlier
  * events.
  *
- * @param youngBytes see {@link #bytesMax}
+ * @param youngBytes the value of {@link #bytesMax} if a queue is wanted
  * @param choice how the operator has set {@code archive.young_bytes}
  * @param isNewData true if the data directory was created by a release that knows format 8, or already uses that format
  * @param eraseWithinMs time within which the bytes of a removed stream must be gone
@@ -27,17 +27,18 @@ public record QueueOptions(
     public static final QueueOptions NONE = new QueueOptions(0, Long.MAX_VALUE, 0);
 
     /**
-     * Limit of the erase time for a queue that began automatically. The operator didn't choose that queue, so deleted
-     * events must stay no longer than they would in Redis's file.
+     * Upper limit of {@code eraseWithinMs} for a queue that began automatically. The operator didn't choose that queue,
+     * so deleted events must stay in it no longer than in the files in which Redis persists its data.
      */
     private static final long AUTO_ERASE_MS_MAX = 3_600_000;
 
+    /** The ways to set {@code archive.young_bytes}. */
     public enum Choice {
-        /** A size, or none. */
+        /** The operator has set a size, so the queue begins at once; or has turned the queue off, with a size of 0. */
         SIZE,
         /** The queue begins once there are many streams. */
         AUTO,
-        /** Like {@link #AUTO} for new data, and none for other data. */
+        /** The option isn't set. That means {@link #AUTO} if {@code isNewData} is true, and otherwise no queue. */
         DEFAULT
     }
 
@@ -62,11 +63,12 @@ public record QueueOptions(
         return choice != Choice.SIZE && bytesMax() > 0;
     }
 
-    /** True if format 8 may begin. */
+    /** True if the queue should use format 8. Older releases can't read that, so older data gets it only with AUTO. */
     public boolean wantsPieces() {
         return bytesMax() > 0 && (isNewData || choice == Choice.AUTO);
     }
 
+    /** The time within which removed events must be gone from the queue's files. */
     long erasesMs() {
         return isAuto() ? Math.min(eraseWithinMs, AUTO_ERASE_MS_MAX) : eraseWithinMs;
     }

@@ -13,16 +13,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work of a shared queue: extends the index, drops the rows of streams that have become direct, and
- * compacts. Calls may block.
+ * The background work of a shared queue. The shard calls {@link #tend} periodically, and each call does three things:
  *
- * <p>The <i>index</i> is a second archive that repeats the header of each entry, so that a start needn't read the
- * events. A <i>join</i> makes one body of a stream's old body and its pieces.
+ * <ol>
+ *   <li>It removes the rows of streams that have become direct, once the tier has their folders.
+ *   <li>It extends the <i>index</i>, a second archive that repeats the header of each of the queue's entries, so that a
+ *       start needn't read the events.
+ *   <li>It begins a {@link Compaction} if one is due, or does the next step of the running one.
+ * </ol>
+ *
+ * <p>A compaction writes each stream anew, and deletes the older files. On the way it <i>joins</i> each stream's body
+ * and pieces into one body. That frees space, and it is also the only way in which deleted, pruned or erased events
+ * leave the queue's files. The server promises a time for their removal, so {@link #beginCompaction} watches both space
+ * and time. Calls may block.
  */
 public final class QueueUpkeep {
     private static final Logger LOG = LoggerFactory.getLogger(QueueUpkeep.class);
 
-    /** Spare bytes below which a compaction removes the files one by one. That costs a search and an upload for each file. */
+    /**
+     * With less spare disk space than this, a compaction removes the old files one by one. That frees space sooner, but
+     * for each file it must scan all rows, and wait for an upload.
+     */
     static final long SHORT_BYTES = 256L << 20;
 
     /** On a nearly full disk, a compaction begins once the outdated bytes exceed 1/16 of a file's size. */
@@ -38,7 +49,7 @@ public final class QueueUpkeep {
     private final QueueOptions options;
     private final LongSupplier wallMs;
 
-    /** The last entry of the newest compaction. */
+    /** The last entry that a compaction has written. The compaction waits for the upload of the entries up to here. */
     volatile long compactedThrough;
 
     /** The running compaction. Used only by the thread that calls {@link #tend}. */
@@ -86,15 +97,18 @@ public final class QueueUpkeep {
      * in time.
      */
     void recordPruning() {
-        // If removedMs is set, a compaction is scheduled already. Otherwise write a GONE entry that belongs to no
-        // stream. Applying that entry sets removedMs, also after a restart.
+        // rows.removedMs is the time of the first removal since the last compaction began, and the next one is timed
+        // from there. If it is set, nothing more is needed. Otherwise write an entry of the kind GONE ("removed") that
+        // belongs to no stream. Applying that entry sets removedMs, now and also after a restart.
         if (queue.hasPieces() && queue.writer().locked(() -> rows.removedMs == Long.MAX_VALUE)) {
             var unused = queue.writer()
                     .writeLater(Change.of(EntryHeader.of(EntryHeader.Kind.MARK).gone(queue.wallMs())));
         }
     }
 
-    /** Asks for a compaction. Blocks. */
+    /**
+     * Requests a compaction for the sweep of an erasure. A compaction blanks the erased events that it copies. Blocks.
+     */
     public void sweep() {
         sweepsAfter = queue.writer().locked(() -> {
             needsCompaction = true;
@@ -118,7 +132,10 @@ public final class QueueUpkeep {
         needsCompaction = true;
     }
 
-    /** Brings the index up to date, which may have been lost. Until then, a loss of the queue's end would go unnoticed. */
+    /**
+     * Extends the index to the queue's end, for example after the index was lost. A start notices missing entries at
+     * the queue's end by comparing it with the index, so a short index would hide such a loss.
+     */
     public void completeIndex() {
         if (!queue.exists()) {
             return;
@@ -139,8 +156,8 @@ public final class QueueUpkeep {
     /**
      * Does a bounded part of the work.
      *
-     * @param copied returns the position up to which the tier has a folder; {@link Position#MAX} if nothing waits for
-     *     the tier
+     * @param copied returns the position up to which the tier has a stream's folder; {@link Position#MAX} if nothing
+     *     has to wait for the tier, as on a server without one
      * @param queueCopied that position for the queue itself
      * @param spareBytes free disk space beyond the needs of appends and folds; negative if some is lacking
      * @return true if there is more to do at once
@@ -150,12 +167,12 @@ public final class QueueUpkeep {
             return false;
         }
         boolean isDue = queue.writer().locked(() -> {
-            dropMoved(copied);
+            dropDirectRows(copied);
             extendIndex();
             if (rows.hasBuried) {
-                // A stream was deleted. Its events must leave the files within the promised time, so start that clock
-                // now. The entry that removes the stream would start it too, but can't be written while Redis is
-                // unreachable.
+                // A stream was deleted, and its events must leave the files within the promised time. Count that time
+                // from now. The GONE entry that later removes the stream's row sets removedMs too. But that entry is
+                // written only after the stream's keys in Redis are deleted, and Redis may be unreachable for long.
                 rows.hasBuried = false;
                 rows.removedMs = Math.min(rows.removedMs, wallMs.getAsLong());
             }
@@ -173,8 +190,10 @@ public final class QueueUpkeep {
         }
     }
 
-    /** Takes the direct streams out of the queue whose folders the tier has. */
-    private void dropMoved(Function<StreamId, Position> copied) {
+    /**
+     * Writes an entry that removes the row of each direct stream whose folder in the tier has all events of that row.
+     */
+    private void dropDirectRows(Function<StreamId, Position> copied) {
         Set<Row> moved = queue.moves.direct;
         moved.removeIf(row -> row.kind() != EntryHeader.Kind.STREAM);
         queue.writer()
@@ -195,9 +214,11 @@ public final class QueueUpkeep {
         if (queue.log().usedCopy.get()) {
             needsCompaction = true;
         }
-        // Besides a request, there are three reasons for a compaction. Removed events have waited long enough (erases).
-        // The outdated bytes exceed the disk's spare room (makesRoom). Or the outdated bytes fill at least one file,
-        // and outweigh the work of copying and joining everything else (halfOutdated).
+        // Besides a request, there are three reasons for a compaction:
+        // - erases: removed events have waited long enough.
+        // - makesRoom: the disk is nearly full, so that the outdated bytes exceed its spare space.
+        // - halfOutdated: the outdated bytes fill at least one file, and outweigh the work of copying and joining
+        //   everything else.
         boolean erases = isErasureDue();
         long outdatedBytes = rows.writtenBytes - rows.liveBytes;
         boolean makesRoom = outdatedBytes > Math.max(spareBytes, options.fileBytes() / FILE_PART);
@@ -230,6 +251,11 @@ public final class QueueUpkeep {
         return Math.abs(nowMs - rows.removedMs) >= pace.waitMs(rows.liveBytes);
     }
 
+    /**
+     * Does one step of the running compaction. Returns true if there is more to do at once.
+     *
+     * @param copied the queue's last entry that the tier has
+     */
     private boolean compact(long copied, long spareBytes) {
         Compaction running = Objects.requireNonNull(compaction);
         boolean more = running.step(copied, spareBytes < SHORT_BYTES);

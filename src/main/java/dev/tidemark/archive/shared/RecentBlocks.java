@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class RecentBlocks {
+    // The estimated heap that a cached block needs besides its data: a fixed amount, and some for each entry.
     private static final int FIXED_BYTES = 200;
     private static final int ENTRY_BYTES = 16;
 
-    /** Entries that lie in one array. */
+    /** One decompressed block. The queue's entry {@code entries[i]} lies in {@code body}, from {@code starts[i]} on. */
     private static final class Inflated {
         final long[] entries;
         final int[] starts;

@@ -15,9 +15,15 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body and the pieces of a stream at one moment, which {@link #load} reads as one archive. An unreadable part
- * becomes a loss if an event follows it. Otherwise the archive ends early. Immutable; reads block.
+ * A young stream's events in the shared queue at one moment. They lie in several entries of the queue, the
+ * <i>parts</i>: one body, and the pieces after it. {@link #load} reads the parts, and joins them into one archive in
+ * memory. Immutable; reads block.
  *
+ * <p>Suppose that the parts have the events 41 to 70, 71 to 75, and 76 to 80. If the middle part is unreadable, the
+ * joined archive has a loss for 71 to 75. If the last part is unreadable, the archive just ends at 75, because the fold
+ * may still find those events in the live log.
+ *
+ * @param summary the totals that the stream's archive should have, and the entry number of the body
  * @param pieces the entry numbers of the pieces, ascending
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares these
@@ -26,7 +32,8 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
      * The result of {@link #load}: the stream's newest excerpts, as one archive in memory.
      *
      * @param start the totals before these excerpts
-     * @param isAll false if older parts above the floor were left out
+     * @param isAll true if the excerpts reach back to the {@code floor} of {@link #load}; false if loading stopped
+     *     earlier
      * @param lacksParts true if an entry couldn't be read
      */
     record Loaded(ArchiveTotals start, SmallArchive archive, boolean isAll, boolean lacksParts) {
@@ -72,9 +79,9 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         Deque<byte[]> parts = new ArrayDeque<>();
         ArchiveTotals start = null;
         boolean lacksParts = false;
-        // A loss is recorded when it is found, and its gap may reach beyond the events that are archived next. So a
-        // reader of the newest events may need a record from any older part. If the stream has ever lost events, all
-        // parts are loaded.
+        // If the stream has ever lost events, load all parts. The record of a loss lies in the part of the fold that
+        // found the loss, but its range of ids may extend beyond events of later parts. So a reader of the newest
+        // events may need a record from any older part.
         boolean mayStop = summary.count().lost() == 0;
         // `start` stays null until a part is reached below which nothing is needed.
         for (int i = entries.length - 1; i >= 0 && start == null; i--) {
@@ -98,9 +105,10 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         }
         start = start == null ? floor : start;
         SmallArchive archive = splice(start, parts, use);
-        // The newest events are unreadable, and the parts after them hold no events, only other records. The splice
-        // would see the jump in ordinals before such a part, and record the events as lost. That would be too early,
-        // because the fold may still find them in the live log. So drop these trailing parts.
+        // A special case: the piece with the newest events is unreadable, and a readable piece without events follows,
+        // such as a checkpoint of producers. The splice sees the jump in ordinals before that piece, and records the
+        // events as lost. That is too early, because the fold may still find them in the live log. So drop such
+        // trailing parts, and splice again.
         while (lacksParts && archive.totals().last.isBefore(summary.last()) && endsWithoutEvent(parts)) {
             parts.removeLast();
             archive = splice(start, parts, use);

@@ -14,11 +14,15 @@ import org.jspecify.annotations.Nullable;
  * <p>The stream's <i>parts</i> are the entries of the shared queue that hold its events: a body, and the pieces after
  * it. The <i>summary</i> has the totals of its archive, and the numbers of these entries.
  *
- * <p>The tier receives the queue's entries in order, with some delay. Once it has {@code entry}, it has all of the
- * stream's events. Until then, {@code copiedBefore} says how many of them it has through older entries.
+ * <p>The tier receives the queue's entries in order, with some delay. {@link #copied} computes how many of the stream's
+ * events the tier has, because only those may be trimmed from Redis. Suppose that entry 31 has the stream's events up
+ * to 75, and its newest entry, 58, has those up to 80. When entry 58 was written, the tier had 31, so
+ * {@code copiedBefore} became event 75. That is the result until the tier has entry 58 too.
  *
  * @param entry number of the stream's newest entry
- * @param attributes the stream's record as text, from its {@link EntryHeader}, like the next two
+ * @param attributes the stream's record as text, from its {@link EntryHeader}
+ * @param keyState the saved state of an adopted stream's Redis key; empty if there is none
+ * @param lifeFromMs the time from which the stream's lifetime counts
  * @param encoded the encoded {@link Summary}; a new array after each entry and each loss
  * @param pieces the entry numbers of the pieces, ascending
  * @param watermark the W that readers had seen before the newest parts turned out to be unreadable. The summary's
@@ -42,7 +46,7 @@ record RowState(
 
     /** The flags of a row. The first three are derived from the entries, and the others exist only in memory. */
     enum Mark {
-        /** The summary has a {@link Base}. */
+        /** The summary has a {@link Base}, so the stream has a folder: a directory with roll files of its own. */
         HAS_BASE,
         /** The newest entry is a tombstone. */
         BURIED,
@@ -50,15 +54,21 @@ record RowState(
         GONE,
         /** The folder has all events, and folds go there. The row stays only until the tier has the folder. */
         DIRECT,
-        /** The end of the recent part was read since the stream was last idle. */
+        /** The stream's newest entry was read since the stream was last idle, so a loss of that entry is known. */
         CHECKED,
-        /** A folder was begun. A failed move may have left a part of it, which a start would take for the stream. */
+        /**
+         * The server has begun to write the stream's first folder. If that has failed, a partial folder may remain. It
+         * must be removed, because a start would treat it as the archive of a direct stream.
+         */
         FOLDER_BEGUN,
-        /** The folder's files may have changed, so the next fold must verify them. */
+        /** A check has found unexpected changes in the folder's files, so the next fold must verify them. */
         FOLDER_DOUBTED,
-        /** The stream had a folder when it was deleted. Its entry is removed together with the folder's tombstone. */
+        /**
+         * The stream had a folder when it was deleted, so both the folder and the queue have a tombstone. The row stays
+         * until the folder's tombstone is removed.
+         */
         ENDED_IN_FOLDER,
-        /** The queue's files lack the tombstone. */
+        /** A start has found a tombstone in the folder, and has applied it to the row. The queue's files lack it. */
         LACKS_TOMBSTONE;
 
         @SuppressWarnings("EnumOrdinal") // the bits are never stored
@@ -69,7 +79,7 @@ record RowState(
         }
     }
 
-    /** The state of a row until it takes its first header. */
+    /** The state of a new row, until {@link #withEntry} applies its first header. */
     static RowState before(EntryHeader first) {
         return new RowState(0, "", "", 0, first.summary(), NO_PIECES, null, null, 0);
     }
@@ -167,11 +177,12 @@ record RowState(
      *
      * @param next the header's summary
      * @param interned the header's attributes, as one object for all rows that have them
+     * @param copiedThrough the last entry that the tier has; 0 if that is unknown
      */
     RowState withEntry(long number, EntryHeader header, Summary next, String interned, long copiedThrough) {
-        // The tier doesn't have the new entry yet, so remember how far it has the stream through older entries. If the
-        // tier has all events already, and the new entry adds none, that is stored as Position.MAX. Without an older
-        // entry, or without knowledge of the tier, the value stays as it is.
+        // The tier doesn't have the new entry yet, so compute copiedBefore from the stream's previous entry. The tier
+        // may have all events already, if the new entry only changes the record. Position.MAX stands for that case. The
+        // value stays as it is for a stream's first entry, and while the tier's end is unknown.
         Position copied = copiedBefore;
         if (entry > 0 && copiedThrough > 0) {
             Position before = copied(copiedThrough);
@@ -195,9 +206,9 @@ record RowState(
         Summary before = summary();
         Summary next = before.cutTo(left);
         Position had = Position.max(before.last(), Objects.requireNonNullElse(watermark, Position.ZERO));
-        // `had` is the highest W so far, which the new state keeps. It is zero if the stream never had an event, only
-        // records of losses. Then there is no W to keep, and nothing to search the live log for.
-        Position searched = had.equals(Position.ZERO) ? null : had;
+        // `had` is the highest W so far, which the new state keeps as its watermark. It is zero if the stream never had
+        // an event, only records of losses. Then there is no W to keep.
+        Position keptWatermark = had.equals(Position.ZERO) ? null : had;
         return new RowState(
                 entry,
                 attributes,
@@ -205,7 +216,7 @@ record RowState(
                 lifeFromMs,
                 next.encode(),
                 piecesOf(next.parts()),
-                searched,
+                keptWatermark,
                 copiedBefore,
                 marks);
     }

@@ -14,14 +14,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of all streams in the shared queue, built by applying its entries in order. This class is the only writer of
- * each {@link Row}. One thread at a time applies entries. Any thread may read, set a flag of a row or report a loss.
+ * The rows of all streams in the shared queue. The queue is a log of numbered <i>entries</i>, and each entry's header
+ * has the whole state of one stream. {@link #apply} receives the headers in order: all of them at a start, and later
+ * each new one after its fsync. A stream usually has these entries:
  *
- * <p>The <i>upkeep</i> ({@link QueueUpkeep}) is the queue's background work. It uses the counts here to decide when a
- * compaction is due.
+ * <ol>
+ *   <li>A {@code STREAM} entry creates its {@link Row}. Each fold and each change of its record adds another one.
+ *   <li>A {@code TOMBSTONE} entry deletes the stream. The row moves from {@link #byName} to {@link #tombstones}.
+ *   <li>A {@code GONE} entry removes the row. A stream that has become direct gets this entry without a tombstone.
+ * </ol>
+ *
+ * <p>This class also keeps counts for others. The <i>upkeep</i> ({@link QueueUpkeep}), the queue's background work,
+ * uses them to decide when a compaction is due. The uploader learns which entries are urgent. And each idle stream can
+ * have a timer that wakes it, for example to expire.
+ *
+ * <p>Only this class writes a row. One thread at a time applies entries. Any thread may read, set a flag of a row or
+ * report a loss.
  */
 final class Rows {
-    /** Limit for the cache of parsed attributes. */
+    /** Size at which the cache {@link #parsed} is cleared. */
     static final int PARSED_MAX = 1_000;
     /**
      * After this many entries other than pieces, the queue's upload is due at once. A stream can only become idle when
@@ -33,7 +44,10 @@ final class Rows {
     /** The rows of deleted streams. The key is the generation, because another stream may have the name by now. */
     private final Map<Long, Row> tombstones = new ConcurrentHashMap<>();
 
-    /** Cache of records, by the text of their attributes. Many streams have the same text. */
+    /**
+     * Cache of parsed records. The key is a header's <i>attributes</i>: the stream's record as text, without its name,
+     * generation and times. Many streams have the same text.
+     */
     private final Map<String, StreamRecord> parsed = new ConcurrentHashMap<>();
 
     /** A timer of a stream. It is outdated, and is skipped, if the row's {@code dueMs} has another time by now. */
@@ -46,21 +60,24 @@ final class Rows {
     volatile long copiedThrough;
 
     /**
-     * The entries up to here should be uploaded at once: they create, change or delete streams, or there are many of
-     * them.
+     * The entries up to this number should be uploaded at once. Each entry that creates or removes a stream, or changes
+     * its record, raises this number. So does every {@link #ENTRIES_DUE}-th entry that is no piece.
      */
     volatile long awaitedThrough;
-    /** Sum of {@link Summary#folderBytes}. */
+    /** Total size of the streams' folders, as their rows record it. */
     final AtomicLong folderBytes = new AtomicLong();
 
     // Used only by the thread that applies entries.
-    /** Interned. Most entries have the attributes of the one before. */
+    /**
+     * The attributes of the last entry, interned so that rows share one string. Most entries have the same attributes
+     * as the one before, which saves the call of {@code intern()}.
+     */
     private String lastAttributes = "";
 
     /** Number of entries other than pieces since the last upload that {@link #ENTRIES_DUE} caused. */
     private int nonPieceEntries;
 
-    /** True if a tombstone was applied since the upkeep last checked. */
+    /** True if a stream was deleted (<i>buried</i>) since the upkeep last checked. The upkeep resets this. */
     boolean hasBuried;
 
     /**
@@ -69,7 +86,10 @@ final class Rows {
      */
     long writtenBytes;
 
-    /** Approximate size of the entries that a compaction would write now. */
+    /**
+     * Approximate size of the streams' current headers and bodies, which a compaction would have to copy. Pieces aren't
+     * included.
+     */
     long liveBytes;
 
     /** About the number of streams that have pieces. */
@@ -95,6 +115,7 @@ final class Rows {
                 removedMs = Math.min(removedMs, header.timeMs());
                 awaitedThrough = entry;
             }
+            // DOUBT stands for unreadable entries of unknown streams. MARK is an entry without content.
             case DOUBT -> doubtedThrough = Math.max(doubtedThrough, entry);
             case MARK -> {}
         }
@@ -111,13 +132,14 @@ final class Rows {
         Summary summary = Summary.decode(header.summary());
         Summary old = row.summary();
         Summary.Parts parts = summary.parts();
-        // pieceBytes is the size of this entry's piece, or 0 if the entry is no piece. Pieces are added to
-        // writtenBytes, but not to liveBytes. So they count as outdated at once, and a compaction joins them when they
-        // outweigh the bodies.
+        // pieceBytes is the size of this entry's piece, or 0 if the entry has none. A piece is added to writtenBytes,
+        // but not to liveBytes, so it counts as outdated although its events are needed. That is intended: growing
+        // pieces then cause a compaction, which joins them into the bodies.
         long pieceBytes = parts.newestPiece() != entry
                 ? 0
                 : parts.pieceBytes() - old.parts().pieceBytes();
-        // The weight includes the body, so subtract that unless this very entry holds the body.
+        // Add this entry's own size. `weight` always includes the stream's body, but usually an older entry holds the
+        // body. Subtract it in that case.
         writtenBytes += weight - (parts.body() == entry ? 0 : parts.bodyBytes()) + Math.max(0, pieceBytes);
         long folderBefore = known == null ? 0 : old.folderBytes();
         nonPieceEntries += parts.newestPiece() == entry ? 0 : 1;
@@ -158,7 +180,10 @@ final class Rows {
         }
     }
 
-    /** Replaces a row's header in memory only. The files get the change later. Must precede any use of the streams. */
+    /**
+     * Replaces a row's header in memory only, when a start finds a newer record or a tombstone in a folder. The
+     * stream's next entry, or a compaction, writes the change to the files. Must precede any use of the streams.
+     */
     void amend(Row row, EntryHeader header) {
         apply(row.state().entry(), header);
     }
@@ -183,8 +208,11 @@ final class Rows {
     }
 
     /**
-     * Records that a stream's parts can be read only up to the totals {@code left}. Does nothing if the row's parts
-     * have changed since {@code seen}.
+     * Records that a stream's newest entries are unreadable, by moving the end in its summary back.
+     *
+     * @param seen the state for which the caller has read the entries. If the row has had a new entry or a loss since,
+     *     nothing changes
+     * @param left the totals of everything that is still readable
      */
     void cutToReadable(Row row, RowState seen, ArchiveTotals left) {
         row.change(now -> now.hasPartsOf(seen) ? now.cutTo(left) : now);
@@ -227,6 +255,7 @@ final class Rows {
         return tombstones.values();
     }
 
+    /** The stream's record that a header stands for. */
     StreamRecord record(EntryHeader header) {
         if (parsed.size() > PARSED_MAX) {
             parsed.clear();

@@ -69,6 +69,7 @@ final class RowsByName {
         Arrays.sort(rows, Comparator.comparing(row -> row.name));
         for (Row row : rows) {
             inOrder.putIfAbsent(row.name, row);
+            // The other thread may have removed or replaced this row since the array was filled.
             if (!row.equals(byHash.get(row.name))) {
                 inOrder.remove(row.name, row);
             }

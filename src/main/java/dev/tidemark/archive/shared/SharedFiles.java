@@ -31,11 +31,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared queue's files in a data directory. Opens or creates the queue's two folders, for entries and index, and
- * manages the folders of young streams. All calls block.
+ * The shared queue's files in a data directory. The queue is stored like two hidden streams, each with a record and a
+ * folder of roll files. One has the queue's <i>entries</i>. The other is the <i>index</i>, which repeats each entry's
+ * header, so that a start needn't read the events.
  *
- * <p>The <i>index</i> repeats the header of each entry, so that a start needn't read the events. Stored format 8 is the
- * one in which folds write pieces.
+ * <p>At a start, {@link #open} finds one of four cases:
+ *
+ * <ul>
+ *   <li>The queue exists. It is loaded, and checked for missing files.
+ *   <li>There is none, and {@code archive.young_bytes} is a size. The queue is created now.
+ *   <li>There is none, and the option is {@code auto}. Nothing is written yet. {@link #beginPieces} creates this
+ *       <i>automatic</i> queue later, once the shard has many streams.
+ *   <li>There is none, and none is wanted. The shard gets a placeholder.
+ * </ul>
+ *
+ * <p>As {@link Folders}, this class also creates, extends and removes the folders of the young streams themselves. All
+ * calls block. Format 8 is the version of the stored data in which folds write pieces.
  */
 public final class SharedFiles implements Folders {
     /**
@@ -48,19 +59,20 @@ public final class SharedFiles implements Folders {
     public static final String NEW_DATA = "new-data";
 
     /**
-     * Name of the marker file that remains when a compaction removes damaged files. Health and checks report it like
-     * any file that was put aside.
+     * Name of the marker file that records a loss of the queue's events. It is named like a damaged roll file that was
+     * <i>put aside</i>, that is renamed and kept. So health and checks report it like such a file.
      */
     private static final String LOSS_MARKER = "earlier" + RollFiles.SUFFIX + ArchiveFolder.DAMAGED;
 
-    /** The settings of both folders. */
+    /** The stream settings of the entries and of the index. */
     public static final Map<Setting, Object> SETTINGS =
             Map.of(Setting.ROLL, Setting.ROLL.parse("hourly"), Setting.STRIPES, 1L);
 
     /**
      * The result of a start.
      *
-     * @param own the records of the queue's entries and of its index, which may not be on disk yet; empty if there will be no queue
+     * @param own two records, that of the entries and then that of the index. They may not be on disk yet. Empty if
+     *     there will be no queue
      */
     public record Opened(SharedQueue queue, List<StreamRecord> own) {}
 
@@ -77,7 +89,7 @@ public final class SharedFiles implements Folders {
     /**
      * Reads the queue, and makes one if the options want that.
      *
-     * @param found the records of the folders
+     * @param found the records of all folders in the archive directory
      * @param ofNew the generation of a queue that is made now
      * @throws IllegalStateException if the directory had a queue, and that isn't there
      */
@@ -106,6 +118,7 @@ public final class SharedFiles implements Folders {
                     + needed);
         }
         boolean hasPieces = there != null && there.storedFormat() >= StoredFormat.PIECES;
+        // archive.young_bytes defaults to auto only in a new directory, or in one that uses format 8 already.
         QueueOptions options = hasPieces || Files.exists(data.path().resolve(NEW_DATA)) ? wanted.forNewData() : wanted;
         if (there == null && options.bytesMax() == 0) {
             return new Opened(SharedQueue.none(this, options), List.of());
@@ -128,6 +141,7 @@ public final class SharedFiles implements Folders {
             queue.catalog().sortNames();
             return new Opened(queue, List.of(entries, index));
         }
+        // Raise the directory's format before writing, so that a release without shared queues refuses to start.
         data.mark(entries.storedFormat());
         if (there == null) {
             records.create(entries);
@@ -146,14 +160,16 @@ public final class SharedFiles implements Folders {
     }
 
     /**
-     * Fails the start if a file of the queue is missing and the tier can't replace it. The first use of its streams
-     * would make their loss final.
+     * Fails the start if a file of the queue is missing, and the tier can't replace it. The operator may still be able
+     * to put the file back. If the server ran without it, each affected stream would record a permanent loss at its
+     * first use.
+     *
+     * @param areNeeded false if the operator has removed the marker file {@link #NEEDED}, and so has accepted the loss
      */
     private void checkAbsentFiles(SharedQueue queue, StreamRecord entries, StreamRecord index, boolean areNeeded)
             throws IOException {
         Path folder = archives.stream(entries).path();
         for (int cycle : AbsentFiles.of(folder, archives.stream(index).path())) {
-            // areNeeded is false if the operator has removed the marker file, and so has accepted the loss.
             if (areNeeded && !queue.log().isAbsentFileCopied(cycle)) {
                 throw new IllegalStateException(folder.resolve(RollFiles.HOURLY.fileName(cycle))
                         + ", a file of the shared queue, is missing. Put it back. To go on with gaps in the young streams, remove "
@@ -164,8 +180,8 @@ public final class SharedFiles implements Folders {
     }
 
     /**
-     * Writes a marker file that causes a health warning. The damaged file itself can't stay as the evidence, because it
-     * may hold deleted streams.
+     * Writes the marker file that causes a health warning after a loss. The damaged file itself can't stay as the
+     * evidence: it may hold events of deleted streams, so a compaction removes it.
      */
     public static void writeLossMarker(Path folder) throws IOException {
         Disk.replace(
@@ -220,7 +236,11 @@ public final class SharedFiles implements Folders {
         return open(found, new Generation(1), QueueOptions.NONE, Runnable::run).queue();
     }
 
-    /** Removes the damaged files that were put aside in one of the queue's folders, if they are older than its first entry. */
+    /**
+     * Deletes those files that were put aside as damaged, and are older than the file with the queue's first entry.
+     *
+     * @param folder the folder of the entries, or of the index
+     */
     public static void removeAside(Path folder, Position first) throws IOException {
         for (Path file : aside(folder)) {
             if (cycleOfAside(file) < RollFiles.HOURLY.cycleOf(first)) {
@@ -236,6 +256,10 @@ public final class SharedFiles implements Folders {
                 .toList();
     }
 
+    /**
+     * The cycle (number of the hour) in the name of a roll file that was put aside, which has a further suffix such as
+     * {@code .damaged}. {@link RollFiles#NONE} for any other file.
+     */
     private static int cycleOfAside(Path file) {
         String name = String.valueOf(file.getFileName());
         int end = name.indexOf(RollFiles.SUFFIX + ".");

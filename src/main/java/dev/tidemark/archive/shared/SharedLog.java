@@ -35,22 +35,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of the shared queue on disk. They are stored as the events of an ordinary archive, so torn ends, damage,
- * checks and the copy in the tier need no code of their own. An entry's number is stored as the milliseconds of its id,
- * but isn't a time. So one "hour" of numbers is one file.
+ * Stores the shared queue on disk. The queue is a log of numbered <i>entries</i>. An entry consists of a header with
+ * the state of one young stream ({@link EntryHeader}), and perhaps of excerpts with events of that stream.
  *
- * <p>A second archive, the index, has only the entries' headers ({@link EntryHeader}), under the same numbers. A start
- * reads the index, and then the entries after its end. The index also shows which streams a damaged entry held. It lags
- * a little, and is rebuilt if it is missing.
+ * <p>Each entry is stored as one event of an ordinary archive, so crash recovery, checks and uploads need no code of
+ * their own. Entry n gets an id with n as its milliseconds, although n is no time. The archive begins a file for each
+ * "hour", so a file covers 3,600,000 numbers. To begin a new file earlier, this class skips the remaining numbers.
  *
- * <p>An entry that the disk lacks is read from the {@link QueueCopy} in the tier. It counts as lost only if the copy is
- * known to lack it too.
+ * <p>A second archive, the <i>index</i>, has only the headers, under the same numbers. It also shows which streams a
+ * damaged entry held. The life of an entry is:
  *
- * <p>All calls block. One thread at a time, except for {@link #excerpts} and the methods that return numbers and sizes.
+ * <ol>
+ *   <li>{@link #assignNumbers} and {@link #write} append and fsync it.
+ *   <li>{@link #extendIndex} copies its header to the index, a little later. A lost index is rebuilt in the same way.
+ *   <li>{@link #excerpts} reads its events. At a start, {@link #load} reads its header, from the index if possible.
+ *   <li>{@link #prune} removes its file, after a compaction has written all streams into newer files.
+ * </ol>
+ *
+ * <p>An entry that the disk lacks is read from the {@link QueueCopy} in the tier, called <i>the copy</i> here. The
+ * entry counts as lost only if the copy is known to lack it too. A handler then receives a placeholder header of the
+ * kind {@code DOUBT}, one for each run of lost entries.
+ *
+ * <p>A range from {@code after} to {@code through} excludes the first number, and includes the second. All calls block.
+ * One thread at a time, except for {@link #excerpts} and the methods that return numbers and sizes.
  */
 final class SharedLog {
     private static final String TYPE = "application/octet-stream";
+    /** A page is the result of one read. It is limited by this number of entries, and by {@link #PAGE_BYTES}. */
     static final int PAGE_ENTRIES = 2_048;
+
     private static final int PAGE_BYTES = 1 << 20;
     /** Number of newest entries that are compared to decide if the tier's copy comes from this queue. */
     static final int COMPARED_ENTRIES = 256;
@@ -75,8 +88,9 @@ final class SharedLog {
     /** The highest number that was written and fsynced. It lies above {@link #end} if files were lost since. */
     private volatile long written;
     /**
-     * The value of {@link #written} when a write last found that files were lost; otherwise 0. After that write,
-     * {@link #end} no longer reveals the loss, so {@link #mayLack} needs this number.
+     * The highest entry number that a loss of files has affected, as {@link #write} last found it; otherwise 0. Suppose
+     * that 80 entries were written, and the files now end at 75. {@link #end} reveals that loss only until entry 81 is
+     * written. From then on this field is 80, and {@link #mayLack} reports each entry up to 80.
      */
     private volatile long lostThrough;
     /** Null without a tier. */
@@ -84,10 +98,12 @@ final class SharedLog {
     /** Set whenever an entry has come from the copy, so that a compaction brings it back to the disk. */
     final AtomicBoolean usedCopy = new AtomicBoolean();
 
+    /** Finds older entries with the same events, if a stream's body is unreadable. */
     final OutdatedParts outdated = new OutdatedParts(this);
+    /** Caches decompressed blocks of entries for readers. */
     final RecentBlocks recent = new RecentBlocks();
 
-    /** @param fileBytes size of a file and its index from which the next file begins */
+    /** @param fileBytes a new file begins once the newest file and its index file together have this size */
     SharedLog(Generation generation, ArchiveAppender entries, ArchiveAppender index, long fileBytes) {
         this.generation = generation;
         this.entries = entries;
@@ -140,7 +156,7 @@ final class SharedLog {
         return entries.freeBytes();
     }
 
-    /** The last number before the file of an entry; 0 if no older file is left. */
+    /** The number just below the range that the file of {@code entry} covers; 0 if no older file is left. */
     long beforeFileOf(long entry) {
         long last = RollFiles.HOURLY.startMs(RollFiles.HOURLY.cycleOf(at(entry))) - 1;
         return last < entries.earliest().ms() ? 0 : last;
@@ -157,8 +173,8 @@ final class SharedLog {
     // ---- reading
 
     /**
-     * Opens both archives, and passes on the headers of all entries. Entries that can't be read anywhere are passed as
-     * {@link EntryHeader.Kind#DOUBT}.
+     * Opens both archives, and delivers the headers of all entries to a handler, in order. Entries that can't be read
+     * anywhere are delivered as {@link EntryHeader.Kind#DOUBT}.
      */
     void load(EntryHandler to) {
         entries.open();
@@ -175,7 +191,7 @@ final class SharedLog {
         return written;
     }
 
-    /** Passes on the headers of a range of entries, from the index where possible. Any thread. */
+    /** Delivers the headers of a range of entries, from the index where possible. Any thread. */
     void readHeaders(long after, long through, EntryHandler to) {
         long done = Math.max(after, Math.max(pruned(entries), pruned(index)));
         long indexed = Math.min(through, indexed());
@@ -193,7 +209,11 @@ final class SharedLog {
         return uploaded != null && uploaded.through().ms() >= Math.min(through, written);
     }
 
-    /** True if the copy in the tier has all entries of a missing file. */
+    /**
+     * True if the copy in the tier has all entries of a missing file.
+     *
+     * @param cycle the number of that file's "hour"
+     */
     boolean isAbsentFileCopied(int cycle) {
         Position before = at(RollFiles.HOURLY.startMs(cycle) - 1);
         long fileEnd = RollFiles.HOURLY.last(cycle).ms();
@@ -226,8 +246,9 @@ final class SharedLog {
         Map<Long, EntryHeader> there = new HashMap<>();
         readCopy(after, last, (entry, header, excerpts) -> there.put(entry, header), (from, through) -> {});
         return there.entrySet().stream().allMatch(copied -> {
-            // A run of entries that are unreadable here is one DOUBT header, under the run's last number. So look up
-            // the next number at or above the copy's. An unreadable entry can't be compared, and passes.
+            // Each header of the copy must equal the local one. A run of locally unreadable entries appears as one
+            // DOUBT header, under the run's last number, so look up the next local number at or above the copy's. Such
+            // an entry can't be compared, and counts as equal.
             Map.Entry<Long, EntryHeader> own = here.ceilingEntry(copied.getKey());
             return own != null
                     && (own.getValue().kind() == EntryHeader.Kind.DOUBT
@@ -237,7 +258,7 @@ final class SharedLog {
         });
     }
 
-    /** Passes on a range of entries, page by page, without using the index. */
+    /** Delivers a range of entries, page by page, without using the index. */
     private void replay(long after, long through, EntryHandler to) {
         for (long done = after; done < through; ) {
             done = read(done, through, to);
@@ -245,9 +266,9 @@ final class SharedLog {
     }
 
     /**
-     * Passes on one page of entries, and returns the number up to which the range is covered. Entries that the disk
-     * lacks are read from the tier. A range that the tier lacks too is passed as one {@link EntryHeader.Kind#DOUBT}
-     * header.
+     * Delivers the first page of a range of entries, and returns the number after which the next page begins. Entries
+     * that the disk lacks are read from the tier. A run that the tier lacks too is delivered as one
+     * {@link EntryHeader.Kind#DOUBT} header.
      */
     long read(long after, long through, EntryHandler to) {
         HoleHandler doubt =
@@ -263,6 +284,7 @@ final class SharedLog {
         };
     }
 
+    /** Delivers a range of entries from the tier. Without a tier, the whole range is a hole. */
     private void readCopy(long after, long through, EntryHandler to, HoleHandler onHole) {
         QueueCopy uploaded = copy;
         if (uploaded == null) {
@@ -279,10 +301,13 @@ final class SharedLog {
         void between(long after, long through);
     }
 
-    /** Passes on one page of an archive's entries, and returns the number up to which the range is covered. */
+    /**
+     * Delivers the first page of a range from {@link #entries} or {@link #index}. Returns the number after which the
+     * next page begins.
+     */
     private long page(ArchiveReader from, long after, long through, EntryHandler to, HoleHandler onHole) {
-        // The range may begin before the oldest file. Pruned entries are outdated and are skipped. Lost ones are a
-        // hole.
+        // The range may begin before the oldest file. removed() lists the ranges that are gone there. A compaction has
+        // pruned the EXPIRED ones on purpose, so they are skipped. Any other range is lost, and is a hole.
         for (Gap removed : from.removed()) {
             long last = Math.min(through, removed.to().ms());
             if (last > after) {
@@ -298,7 +323,8 @@ final class SharedLog {
             onHole.between(after, through);
             return through;
         }
-        // Try the fast path for intact entries first. If that finds none, an ordinary read reports the gaps.
+        // PayloadRead is a fast read that returns only intact entries. If it returns none, an ordinary read follows,
+        // which crosses the damage and reports it as gaps.
         List<PayloadRead.Payload> plain = from instanceof ArchiveCopy.Source files
                 ? files.read(List::of, lease -> PayloadRead.of(lease, at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES))
                 : List.of();
@@ -312,7 +338,10 @@ final class SharedLog {
                 : deliver(from.read(at(after), at(limit), PAGE_ENTRIES, PAGE_BYTES), after, limit, to, onHole);
     }
 
-    /** Passes on one entry. If its header can't be parsed, the numbers after {@code before} up to it are a hole. */
+    /**
+     * Delivers one entry. If its header can't be parsed, reports a hole from {@code before}, the last number that was
+     * handled, through this entry.
+     */
     private static void deliver(long before, long entry, ByteBuffer bytes, EntryHandler to, HoleHandler onHole) {
         EntryHeader header = EntryHeader.read(bytes);
         if (header == null) {
@@ -323,8 +352,8 @@ final class SharedLog {
     }
 
     /**
-     * Passes on a page's entries and gaps in the order of their numbers. Returns the number up to which the range is
-     * covered.
+     * Delivers a page's entries, and reports its gaps as holes, in the order of their numbers. Returns the number after
+     * which the next page begins.
      */
     private static long deliver(ArchivePage page, long after, long limit, EntryHandler to, HoleHandler onHole) {
         Chunk events = page.events();
@@ -349,11 +378,16 @@ final class SharedLog {
         return page.more() ? done : limit;
     }
 
-    /** The excerpts in some entries, without those that are damaged or gone. Neighbours share one read. Any thread. */
+    /**
+     * Reads the excerpts of several entries. Entries in the same block share one read. Any thread.
+     *
+     * @param rising the entry numbers, ascending
+     * @return the excerpts by entry number; damaged and missing entries are left out
+     */
     Map<Long, byte[]> excerpts(long[] rising) {
         Map<Long, byte[]> found = new HashMap<>();
-        // Each turn reads the excerpt that has the next wanted entry. That is usually a block of many entries, so take
-        // all wanted ones from it. The limits of 1 stop the read after that excerpt.
+        // The queue's archive compresses many entries into one block. Each iteration reads the block with the next
+        // wanted entry, and takes all wanted entries from that block. The two limits of 1 end the read after one block.
         for (int next = 0; next < rising.length; ) {
             long first = rising[next];
             List<PayloadRead.Payload> block = entries instanceof ArchiveCopy.Source files
@@ -388,7 +422,8 @@ final class SharedLog {
 
     /** The excerpts in an entry; null if that is damaged or gone. Any thread. */
     byte @Nullable [] excerpts(long entry) {
-        // Read the block that has the entry, and cache it for readers. If that fails, use the slower ways.
+        // Read the block that has the entry, and cache it for readers. If that fails, use the method above, which
+        // crosses damage and reads from the tier.
         ByteBuffer bytes = entries instanceof ArchiveCopy.Source files
                 ? recent.add(files.read(List::of, lease -> PayloadRead.around(lease, at(entry))), entry)
                 : null;
@@ -497,9 +532,9 @@ final class SharedLog {
     }
 
     /**
-     * Adds the headers of some more entries to the index. They are read back for that.
+     * Reads the next page of entries that the index lacks, and appends their headers to the index.
      *
-     * @return false if some of them can't be read
+     * @return false if some of these entries can't be read
      */
     boolean extendIndex() {
         long done = index.verify().ms();
@@ -523,7 +558,7 @@ final class SharedLog {
         return headers.stream().noneMatch(header -> header.getValue().kind() == EntryHeader.Kind.DOUBT);
     }
 
-    /** The files that were put aside as damaged. */
+    /** The damaged files of both archives that were <i>put aside</i>: renamed, so that they are kept but not read. */
     List<Path> aside() {
         List<Path> all = new ArrayList<>();
         for (ArchiveAppender archive : List.of(index, entries)) {

@@ -19,21 +19,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The queue that young streams share. It holds their records and the recent parts of their archives. A stream needs no
- * file of its own here, and many changes share one fsync. Memory holds a {@link Row} for each stream. {@link
- * YoungArchive} presents the recent part and the stream's folder as one archive.
+ * The queue that young streams share, so that a small stream needs no files of its own, and many folds need only one
+ * fsync. The queue is a log of numbered <i>entries</i>. Each entry has the whole state of one stream, including its
+ * record, and may have events. Memory holds each stream's newest state as a {@link Row}. A stream's older events may
+ * lie in its <i>folder</i>, a directory with roll files of its own. {@link YoungArchive} presents the folder and the
+ * events in the queue as one archive.
  *
- * <p>This class tracks the queue's format and hands out the archives. The other jobs are in {@link #catalog}, {@link
- * #changes}, {@link #moves}, {@link #upkeep} and {@link #inTier}. Any thread.
+ * <p>A queue goes through these stages. {@link #over} creates the object; a shard without a queue has {@link #none}.
  *
- * <p>In stored format 6, each fold rewrites all of a stream's events as one body. Format 8 adds pieces, and lets a
- * stream have both a folder and a recent part.
+ * <ol>
+ *   <li>{@link #load} reads the entries, and builds the rows. From then on, the queue {@link #exists}.
+ *   <li>{@link #admit} allows new streams to begin in the queue, once all nodes can read it.
+ *   <li>{@link #beginPieces} changes from version 6 of the stored format to version 8. In format 6, each fold rewrites
+ *       all of a stream's events as one body. In format 8, a fold adds only a piece, and a young stream may have a
+ *       folder too. A queue may also stay in format 6.
+ * </ol>
+ *
+ * <p>This class tracks these stages, and hands out the streams' archives. Its helpers do the rest: {@link #catalog}
+ * looks streams up, {@link #changes} creates, changes and deletes them, {@link #moves} copies events to folders,
+ * {@link #upkeep} compacts, and {@link #inTier} tracks the uploads. Any thread.
  */
 public final class SharedQueue {
     private static final Logger LOG = LoggerFactory.getLogger(SharedQueue.class);
     /** Name of the file in an adopted stream's folder that has the saved state of its key. */
     public static final String KEY_STATE_FILE = "key.json";
-    /** A stream with a larger recent part becomes direct. */
+    /** Hard limit for a recent part. A fold that would exceed it makes the stream direct. */
     static final int BYTES_CEILING = 1 << 20;
     /** With more streams than this, a start doesn't wait for their names to be sorted. */
     static final int SORTED_AT_START_MAX = 20_000;
@@ -45,6 +55,7 @@ public final class SharedQueue {
     /** Set when unreadable entries have cost events. {@link QueueUpkeep#takeLoss} reports and resets it. */
     final AtomicBoolean hasLostEvents = new AtomicBoolean();
 
+    // Both are null in the placeholder of none().
     private final @Nullable SharedLog log;
     private final @Nullable SharedWriter writer;
     private final QueueOptions options;
@@ -55,6 +66,7 @@ public final class SharedQueue {
     private final QueueInTier inTier = new QueueInTier(this);
     private final QueueUpkeep upkeep;
     private volatile QueueHost host = QueueHost.NONE;
+    // One flag for each of the three stages in the class comment.
     private volatile boolean exists;
     private volatile boolean isAdmitted;
     private volatile boolean hasPieces;
@@ -104,14 +116,16 @@ public final class SharedQueue {
      */
     public void load(long idsBelowMs) {
         log().load((entry, header, excerpts) -> {
-            // An entry without a name belongs to no stream. Entries of other shards' streams are skipped, and a
-            // compaction drops them from the files.
+            // Apply the entries of this shard's streams, and those that belong to no stream and so have no name.
+            // Entries of other shards' streams exist after a single server has become a cluster, because each shard
+            // begins with that server's whole queue. They are skipped, and a compaction drops them from the files.
             if (header.name().isEmpty() || options.isOurs().test(new StreamName(header.name()))) {
                 rows.apply(entry, header);
             } else {
                 upkeep.compactSoon();
             }
         });
+        // A kill has interrupted the last compaction while it removed the old files.
         if (log().isHalfPruned()) {
             upkeep.compactSoon();
         }
@@ -122,14 +136,14 @@ public final class SharedQueue {
         exists = true;
     }
 
-    /** False until the queue has its folders. */
+    /** False until {@link #load} has run. A queue that begins automatically has no files before that. */
     public boolean exists() {
         return exists;
     }
 
     /**
-     * Marks possible losses after damage that the index can't attribute. Any stream without a newer entry may have lost
-     * events.
+     * Handles entries that are unreadable both in the queue and in its index, the second copy of their headers. Nobody
+     * knows to which streams they belonged. So each stream without a later entry gets a suspected loss.
      */
     private void doubt(long idsBelowMs) {
         if (rows.doubtedThrough > 0) {
@@ -174,6 +188,7 @@ public final class SharedQueue {
         return options;
     }
 
+    /** Size of a recent part above which its events go to the stream's folder; 0 if no stream may be young. */
     long bytesMax() {
         return options.bytesMax();
     }
@@ -196,7 +211,7 @@ public final class SharedQueue {
         writer().rounds = round -> pause.execute(() -> worker.execute(round));
     }
 
-    /** Drops the blocks that are kept for readers, and sets the limit for the next ones. */
+    /** Empties the cache of decompressed blocks that readers use, and sets its size limit. */
     public void keepBlocks(long bytesMax) {
         if (log != null) {
             log.recent.reset(bytesMax);
@@ -222,7 +237,10 @@ public final class SharedQueue {
         return isAdmitted;
     }
 
-    /** Lets the queue write format 8. The caller has already marked that format everywhere that needs it. */
+    /**
+     * Lets the queue write format 8. The caller has already stored the markers of that format, which keep older
+     * releases from reading the data.
+     */
     public void beginPieces() {
         hasPieces = true;
     }
@@ -231,14 +249,15 @@ public final class SharedQueue {
         return hasPieces;
     }
 
-    /** True if folds write pieces, and streams keep their rows when they move. */
+    /** True if folds write pieces, and a stream stays young when its events are copied to its folder. */
     public boolean writesPieces() {
         return hasPieces && bytesMax() > 0;
     }
 
     /** True if a new stream begins here. Those with several stripes, members or a window begin with a folder. */
     public boolean takes(StreamRecord record, StreamSettings settings) {
-        // A journal needs format 8. An adopted stream joins only a queue that the operator has chosen with a size.
+        // The last two conditions: a journal needs format 8. An adopted stream begins here only if the operator has set
+        // archive.young_bytes to a size, and not if the queue has begun automatically.
         return bytesMax() > 0
                 && isAdmitted
                 && settings.arrivesInOrder()
@@ -259,7 +278,10 @@ public final class SharedQueue {
         return row == null ? null : row.state();
     }
 
-    /** The archive of a stream's folder; null if it isn't in memory, and no row names it. No I/O. */
+    /**
+     * The archive object of a stream's folder. If none is in memory, one is created for a young stream with a folder.
+     * For any other stream, the result is null then. No I/O.
+     */
     public @Nullable ArchiveAppender findFolder(StreamId stream) {
         ArchiveAppender found = folders.find(stream);
         Row row = found == null ? row(stream) : null;

@@ -23,10 +23,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the changes of young streams in batches, called <i>rounds</i>. A round is one write with one fsync, and only
- * then updates the {@link Rows}. Any thread may submit a change. The thread that calls {@link #flush} writes for all.
+ * Writes the changes of young streams to the shared queue in batches, called <i>rounds</i>. A {@link Change} computes a
+ * stream's new header from its current one, and may bring excerpts with events. A round goes like this:
+ *
+ * <ol>
+ *   <li>It takes changes from {@link #waiting}, and computes one entry for each stream ({@link #stage}).
+ *   <li>It numbers the entries, and appends them to the log with one fsync.
+ *   <li>It updates the {@link Rows} in memory, and completes the changes' futures.
+ * </ol>
+ *
+ * <p>Any thread may submit a change, in one of four ways:
+ *
+ * <ul>
+ *   <li>{@link #inNextRound} is for folds. They gather for a short pause, so that many streams share the fsync.
+ *   <li>{@link #writeLater} lets a worker write the change without a pause.
+ *   <li>{@link #writeNow} writes on the calling thread.
+ *   <li>{@link #writeAhead} does so too, but bypasses {@link #waiting}. It is for the <i>upkeep</i>, the queue's
+ *       background work, such as a compaction.
+ * </ul>
+ *
+ * <p>There is no writer thread. To <i>flush</i> is to take the lock, and to write rounds for all threads until one's
+ * own change is done.
  */
 final class SharedWriter {
+    // A round takes no further change once it has reached one of these two limits.
     static final int ROUND_ENTRIES = 4_096;
     static final int ROUND_BYTES = 4 << 20;
     /** Limit for the bytes of the folds that wait for their round. */
@@ -48,7 +68,7 @@ final class SharedWriter {
     private final Queue<Change> waiting = new ConcurrentLinkedQueue<>();
 
     /** True while a worker has been asked to flush, and hasn't begun. */
-    private final AtomicBoolean asked = new AtomicBoolean();
+    private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
 
     /** The folds that wait for the next round. Guarded by itself, like the next two fields. */
     private final Set<Change> folds = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -56,7 +76,7 @@ final class SharedWriter {
     private long foldBytes;
 
     /** True while a task is scheduled that will write {@link #folds}, and hasn't begun. */
-    private boolean isRoundAsked;
+    private boolean isRoundScheduled;
 
     /** Runs a round on a worker, after the pause in which folds gather. */
     volatile Executor rounds;
@@ -72,30 +92,33 @@ final class SharedWriter {
     /** Queues a change for a worker to write soon. Changes are written in the order of these calls. */
     CompletableFuture<Void> writeLater(Change change) {
         waiting.add(change);
-        if (asked.compareAndSet(false, true)) {
+        if (isFlushScheduled.compareAndSet(false, true)) {
             worker.execute(() -> {
-                asked.set(false);
+                isFlushScheduled.set(false);
                 flush();
             });
         }
         return change.done();
     }
 
-    /** Queues a fold for the next round. Blocks only if the waiting folds exceed {@link #FOLDS_BYTES_MAX}. */
+    /**
+     * Queues a fold for the next round. If the waiting folds exceed {@link #FOLDS_BYTES_MAX}, the caller writes them
+     * itself, and blocks. The result has the fold's future, and a task that lets the fold skip the pause.
+     */
     ArchiveAppender.Force inNextRound(Change fold) {
         boolean isFull;
-        boolean asks;
+        boolean mustSchedule;
         synchronized (folds) {
             folds.add(fold);
             foldBytes += fold.bytes();
             isFull = foldBytes > FOLDS_BYTES_MAX;
-            asks = !isRoundAsked;
-            isRoundAsked = true;
+            mustSchedule = !isRoundScheduled;
+            isRoundScheduled = true;
         }
-        if (asks) {
+        if (mustSchedule) {
             rounds.execute(() -> {
                 synchronized (folds) {
-                    isRoundAsked = false;
+                    isRoundScheduled = false;
                 }
                 writeFolds();
             });
@@ -217,16 +240,16 @@ final class SharedWriter {
         try {
             long leftBytes =
                     log.freeBytes() - round.stream().mapToLong(Change::bytes).sum();
-            // headers.get(i) is the header of the round's i-th entry, and bodies.get(i) is the change that supplies
-            // that entry's excerpts, if it has any. `newest` maps a stream's generation to its i.
+            // headers.get(i) is the header of the round's i-th entry. sources.get(i) is the change that supplies that
+            // entry's excerpts, if it has any. `newest` maps a stream's generation to its i.
             List<EntryHeader> headers = new ArrayList<>();
-            List<Change> bodies = new ArrayList<>();
+            List<Change> sources = new ArrayList<>();
             Map<Long, Integer> newest = new HashMap<>();
             for (Change change : round) {
-                stage(ifThereIsRoom(change, isUpkeep, leftBytes), headers, bodies, newest);
+                stage(ifThereIsRoom(change, isUpkeep, leftBytes), headers, sources, newest);
             }
             if (!headers.isEmpty()) {
-                write(headers, bodies);
+                write(headers, sources);
             }
             round.forEach(change -> change.done().complete(null));
         } catch (RuntimeException | Error failure) {
@@ -235,8 +258,10 @@ final class SharedWriter {
     }
 
     /**
-     * Wraps a change so that it fails if the disk is too full for its kind. So a fold that doesn't fit can't block a
-     * deletion in the same round.
+     * Wraps a change so that it fails if it would leave too little disk space. The required space depends on the kind
+     * of change, and each change fails alone. So a deletion succeeds even if a fold in the same round doesn't fit.
+     *
+     * @param leftBytes the free disk space that would remain after the whole round
      */
     private Change ifThereIsRoom(Change change, boolean isUpkeep, long leftBytes) {
         if (leftBytes >= DiskReserve.GROWTH_BYTES) {
@@ -246,7 +271,8 @@ final class SharedWriter {
             EntryHeader next = change.next().apply(before);
             long reserveBytes = isUpkeep ? DiskReserve.COMPACTION_BYTES : reserveBytes(change, before, next);
             if (next != null && leftBytes < reserveBytes) {
-                // A missing folder has no free bytes either, and gets its own error.
+                // The free space is also 0 if the queue's folder is missing. verify() throws the right error for that
+                // case.
                 long unused = log.verify();
                 throw DiskReserve.refusal(reserveBytes, "the shared queue");
             }
@@ -257,8 +283,8 @@ final class SharedWriter {
 
     /**
      * The disk space that must stay free after a change. A change that adds a stream or events needs the full reserve.
-     * Any other, such as a deletion, must only leave room for the compaction that frees the space. That is less for a
-     * small queue, and never more than {@link DiskReserve#CHANGE_BYTES}.
+     * Any other change, such as a deletion, must only leave room for the compaction that will free space. That room is
+     * estimated from the size of the queue's live data, and is at most {@link DiskReserve#CHANGE_BYTES}.
      */
     private long reserveBytes(Change change, @Nullable EntryHeader before, @Nullable EntryHeader next) {
         boolean creates = before == null && next != null && next.kind() == EntryHeader.Kind.STREAM;
@@ -267,8 +293,11 @@ final class SharedWriter {
                 : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 
-    /** Applies a change to its stream's entry in this round. A round has one entry for each stream. */
-    private void stage(Change change, List<EntryHeader> headers, List<Change> bodies, Map<Long, Integer> newest) {
+    /**
+     * Computes the header that results from a change, and adds it to the round's lists. A round has only one entry for
+     * each stream, so several changes of a stream are merged. A change that throws fails alone.
+     */
+    private void stage(Change change, List<EntryHeader> headers, List<Change> sources, Map<Long, Integer> newest) {
         Integer staged = newest.get(change.generation());
         Row row = staged == null ? rows.find(change.name(), change.generation()) : null;
         // The change applies to the stream's newest header: the one from this round if there is one, else the row's.
@@ -283,32 +312,32 @@ final class SharedWriter {
         if (next != null && staged == null) {
             newest.put(change.generation(), headers.size());
             headers.add(next);
-            bodies.add(change);
+            sources.add(change);
         } else if (next != null && staged != null) {
             // The stream already has an entry in this round, which gets the newer header. The entry keeps the excerpts
             // of the earlier change, unless this change has its own, or deletes or removes the stream.
             headers.set(staged, next);
             if (change.excerpts() != null || next.kind() != EntryHeader.Kind.STREAM) {
-                bodies.set(staged, change);
+                sources.set(staged, change);
             }
         }
     }
 
     /** Numbers the staged entries, writes and fsyncs them, and then applies them to the rows. */
-    private void write(List<EntryHeader> headers, List<Change> bodies) {
+    private void write(List<EntryHeader> headers, List<Change> sources) {
         long first = log.assignNumbers(headers.size());
         List<byte[]> entries = new ArrayList<>();
         for (int i = 0; i < headers.size(); i++) {
-            byte[] body = bodies.get(i).excerpts();
-            if (body != null) {
+            byte[] excerpts = sources.get(i).excerpts();
+            if (excerpts != null) {
                 // The summary must name the entry that holds these excerpts, and that number is known only now.
                 Summary summary = Summary.decode(headers.get(i).summary());
                 headers.set(
                         i,
                         headers.get(i)
-                                .with(summary.with(bodies.get(i).placement().in(first + i, summary.parts()))));
+                                .with(summary.with(sources.get(i).placement().in(first + i, summary.parts()))));
             }
-            entries.add(headers.get(i).entry(body == null ? NO_EXCERPTS : body));
+            entries.add(headers.get(i).entry(excerpts == null ? NO_EXCERPTS : excerpts));
         }
         log.write(first, entries);
         for (int i = 0; i < headers.size(); i++) {

@@ -13,25 +13,36 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The totals of a young stream's archive, and the entries that hold its recent part. Stored as {@link BinaryFields}, where an
- * optional field follows a 0 or 1. The second line belongs to format 8, and is present only if the stream has had a
- * piece or has a base.
+ * Describes a young stream's archive, so that nobody has to read its events to know its end. Each entry of the shared
+ * queue stores the summary of its stream. For example, a stream has 80 events:
  *
  * <pre>
- *   body | its bytes | folds | first cycle + 1 | last cycle + 1 | first | last | count | has producers | finish | verified through | verified ordinal
- *   covered | newest piece | bytes of pieces | producers from | producers through | base
+ *   events         1 ......... 40 | 41 ... 70 | 71 ... 75 | 76 ... 80
+ *   folder         roll files     |           |           |
+ *   shared queue                  | body      | piece     | piece
+ *                                 | entry 12  | entry 31  | entry 58
  * </pre>
  *
- * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>parts</i> are the stream's body and its pieces.
+ * <p>Here {@code base} is at event 40, {@code parts} names the entries 12 and 58, and {@code end} has the totals of all
+ * 80 events. The <i>parts</i> are the stream's body and its pieces. The <i>folder</i> is the directory with the
+ * stream's own roll files, and a <i>cycle</i> is the number of a roll file's day or hour. A young stream has only one
+ * stripe, so the 0 in calls such as {@code lastOrdinal(0)} is that stripe.
  *
- * <p>Normally {@code mayReachThrough} is {@link Position#ZERO} and {@code ordinalBeforeLoss} is 0. They are set when
- * the archive may lack its newest events. Suppose that events 1 to 80 were archived, and the piece with 76 to 80
- * becomes unreadable. Then {@code end} goes back to event 75, {@code mayReachThrough} is the id of event 80, and
- * {@code ordinalBeforeLoss} is 80 ({@link #cutTo}). If a loss is only suspected, {@code mayReachThrough} alone is set
- * ({@link #withSuspectedLoss}). Later folds reset each of the two once they reach it ({@link #folded}).
+ * <p><b>Losses.</b> Normally {@code mayReachThrough} is {@link Position#ZERO} and {@code ordinalBeforeLoss} is 0.
+ * Suppose that entry 58 becomes unreadable. Then {@code end} goes back to event 75, {@code mayReachThrough} becomes the
+ * id of event 80, and {@code ordinalBeforeLoss} becomes 80 ({@link #cutTo}). If a loss is only suspected,
+ * {@code mayReachThrough} alone is set ({@link #withSuspectedLoss}). Later folds reset each of the two once they reach
+ * it ({@link #folded}).
  *
- * <p>Format 8 is the version of the stored data that introduced pieces and bases. A young stream has only one stripe,
- * so a 0 in calls such as {@code lastOrdinal(0)} is that stripe.
+ * <p><b>Stored form.</b> The fields are {@link BinaryFields}, in the order below. A 0 or 1 before {@code finish} and
+ * before {@code base} says if that field is present. The second group was added by version 8 of the stored format. It
+ * is written only if the stream has had a piece, or has a base.
+ *
+ * <pre>
+ *   1. body | bodyBytes | folds | firstCycle + 1 | lastCycle + 1 | first | last | count | has producers | finish
+ *      | mayReachThrough | ordinalBeforeLoss
+ *   2. covered | newestPiece | pieceBytes | producersFrom | producersThrough | base
+ * </pre>
  *
  * @param end the totals of the whole archive, folder and recent part together
  * @param base the point at which the recent part begins; null if the stream has no folder
@@ -127,9 +138,9 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
         }
 
         /**
-         * This end with other totals, such as those that remain after a loss. If no ordinal remains, the result is
-         * {@link #NONE}. If only records of missing ordinals remain, there is no first event. The finish is kept only
-         * if the last event is unchanged, because a finish is always the last event.
+         * Returns this end with other totals, such as those that remain after a loss. There are three special cases. If
+         * no ordinal remains, the result is {@link #NONE}. If only records of missing ordinals remain, {@code first}
+         * becomes zero. And if the last event changes, the finish is dropped, because the finish was that event.
          */
         End with(ArchiveTotals totals) {
             return totals.lastOrdinal(0) == 0
@@ -206,9 +217,9 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
      * @param left the totals of everything that can still be read
      */
     Summary cutTo(ArchiveTotals left) {
-        // If nothing is left, the stream drops its body and all pieces: withBody(0, 0, parts) replaces them with an
-        // empty body. If the folder has lost events too, the remaining events end below the base. The base is then
-        // lowered to their end, because it must not lie beyond the archive's end.
+        // First argument: if nothing is left, withBody(0, 0, parts) drops the body and all pieces.
+        // Third argument: the folder may have lost events too, so that the readable events end below the base. The base
+        // is then lowered to their end, because it must not lie beyond the archive's end.
         return new Summary(
                 left.lastOrdinal(0) == 0 ? parts.withBody(0, 0, parts) : parts,
                 end.with(left),
@@ -225,8 +236,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
     Summary withSuspectedLoss(Position through) {
         // The position must lie after the last event, even if `through` doesn't. Otherwise isCertain() wouldn't notice
         // the suspicion.
-        Position verified = Position.max(Position.max(through, end.last.next()), mayReachThrough);
-        return end.finish != null ? this : new Summary(parts, end, base, verified, ordinalBeforeLoss);
+        Position reachThrough = Position.max(Position.max(through, end.last.next()), mayReachThrough);
+        return end.finish != null ? this : new Summary(parts, end, base, reachThrough, ordinalBeforeLoss);
     }
 
     /**
@@ -248,10 +259,10 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
      */
     Summary folded(
             ArchiveTotals totals, Position began, int beganCycle, Position lostThrough, @Nullable String finished) {
-        // A fold may archive a loss that no event follows. The excerpt with that loss could be damaged later, so the
-        // summary keeps the loss's end too. The last two arguments below reset mayReachThrough and ordinalBeforeLoss,
-        // each as soon as the archive has reached it.
-        Position verified = Position.max(mayReachThrough, lostThrough);
+        // A fold may end with a loss, without an event after it. The excerpt that records this loss could be damaged
+        // later, so mayReachThrough keeps the loss's end too. The last two arguments below reset mayReachThrough and
+        // ordinalBeforeLoss, each as soon as the archive has reached it.
+        Position reachThrough = Position.max(mayReachThrough, lostThrough);
         return new Summary(
                 parts,
                 End.of(
@@ -261,7 +272,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
                         totals,
                         finished == null ? end.finish : finished),
                 base,
-                verified.isAfter(totals.last) ? verified : Position.ZERO,
+                reachThrough.isAfter(totals.last) ? reachThrough : Position.ZERO,
                 totals.lastOrdinal(0) >= ordinalBeforeLoss ? 0 : ordinalBeforeLoss);
     }
 
@@ -269,21 +280,21 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
     YoungStreams.Young describe(StreamRecord record) {
         RollFiles files = RollFiles.of(record.fixed().roll());
         Base.Size folder = base == null ? Base.Size.NONE : base.size();
-        // `oldest` is the cycle of the oldest roll file, which retention would remove first. Without events in a
-        // folder, that is the file in which a folder would begin.
-        //
-        // The last four arguments below are: whether events are lost or may be; the archive's size; the time at which
-        // the oldest file ends; and the same time for the oldest file on this disk. Each time is Long.MAX_VALUE if
-        // there is no older file than the newest, which is never removed.
+        // `oldest` is the cycle of the oldest roll file, which retention would remove first. If no events are in a
+        // folder, it is the cycle of the file with which a folder would begin.
         int oldest = folder.earliest().equals(Position.ZERO) ? end.firstCycle : files.cycleOf(folder.earliest());
         return new YoungStreams.Young(
                 record,
                 Position.max(end.first, folder.earliest()),
                 end.last,
                 end.finish == null ? null : new Finish(end.last, end.finish),
+                // True if events are lost, or may be.
                 !isCertain() || end.count.lost() > 0,
                 folder.bytes() + parts.bytes(),
+                // The time at which the oldest file ends. MAX_VALUE if that file is also the newest, which is never
+                // removed.
                 oldest >= end.lastCycle(record) ? Long.MAX_VALUE : files.startMs(oldest + 1),
+                // The same time for the oldest file on this disk. The tier may have older files.
                 folder.earliestOnDisk().equals(Position.ZERO)
                         ? Long.MAX_VALUE
                         : files.startMs(files.cycleOf(folder.earliestOnDisk()) + 1));
@@ -302,7 +313,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
             to.text(end.finish);
         }
         to.position(mayReachThrough).number(ordinalBeforeLoss);
-        // The second line of the layout. It is left out if the stream doesn't need it, so that releases before format 8
+        // The second group of fields. It is left out if the stream doesn't need it, so that releases before format 8
         // can read the summary.
         if (base != null || parts.covered > 0 || parts.newestPiece > 0) {
             to.number(parts.covered).number(parts.newestPiece).number(parts.pieceBytes);
@@ -330,19 +341,19 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
         long voided = BinaryFields.number(from);
         boolean hasProducers = BinaryFields.number(from) == 1;
         String finish = BinaryFields.number(from) == 1 ? BinaryFields.text(from) : null;
-        Position verifiedThrough = BinaryFields.position(from);
-        long verifiedOrdinal = BinaryFields.number(from);
+        Position mayReachThrough = BinaryFields.position(from);
+        long ordinalBeforeLoss = BinaryFields.number(from);
 
-        boolean hasSecondLine = from.hasRemaining();
-        Parts parts = hasSecondLine
+        boolean hasSecondGroup = from.hasRemaining();
+        Parts parts = hasSecondGroup
                 ? new Parts(body, bodyBytes, BinaryFields.number(from), BinaryFields.number(from), (int)
                         BinaryFields.number(from))
                 : new Parts(body, bodyBytes, 0, 0, 0);
-        // Without the second line, only a flag says whether the stream has producers. Their requests must then be read
+        // Without the second group, only a flag says whether the stream has producers. Their requests must then be read
         // from the whole archive, from its first event to its last.
-        Position producersFrom = hasSecondLine ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
-        Position producersThrough = hasSecondLine ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
-        Base base = hasSecondLine && BinaryFields.number(from) == 1 ? Base.read(from) : null;
+        Position producersFrom = hasSecondGroup ? BinaryFields.position(from) : hasProducers ? first : Position.ZERO;
+        Position producersThrough = hasSecondGroup ? BinaryFields.position(from) : hasProducers ? last : Position.ZERO;
+        Base base = hasSecondGroup && BinaryFields.number(from) == 1 ? Base.read(from) : null;
         // `uncounted` is the number of ordinals from an old format without counts. Only a folder can have those, so the
         // number is stored in the base alone.
         StripeCount count =
@@ -351,8 +362,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
                 parts,
                 new End(folds, firstCycle, lastCycle, first, last, count, producersFrom, producersThrough, finish),
                 base,
-                verifiedThrough,
-                verifiedOrdinal);
+                mayReachThrough,
+                ordinalBeforeLoss);
     }
 
     /** The bytes of the body in an encoded summary. */

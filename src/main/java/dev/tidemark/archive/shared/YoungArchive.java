@@ -39,33 +39,52 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archive of a one-stripe stream in a shard with a shared queue: a folder, followed by a recent part in the queue.
- * Either may be absent. A fold adds a {@link Piece} to the recent part, and {@link Moves} later copies it to the
- * folder. While the stream is <b>direct</b>, all calls go to the folder. Callers don't notice a change between these
- * states.
+ * The archive of a one-stripe stream in a shard that has a shared queue. The stream's older events lie in its
+ * <i>folder</i>, a directory with roll files of its own. The newer events lie in the shared queue, as the stream's
+ * <i>recent part</i>. Either may be absent. This class presents the two as one archive.
  *
- * <p><b>A loss at the end.</b> The queue's entries with a stream's newest events may become unreadable, through damage
- * or a removed file. The watermark W doesn't go back then, but {@link #readableThrough} does. The fold searches memory
- * and the live log for the events between the two, and archives them again. Those that it doesn't find are archived as
- * a loss. Until then, the summary remembers the old end, in {@code mayReachThrough} and {@code ordinalBeforeLoss}.
+ * <p>The queue is a log of numbered <i>entries</i>. The recent part consists of one entry with a <i>body</i>, and of
+ * later entries with a <i>piece</i> each. Body and pieces are the stream's <i>parts</i>. In memory, the stream's
+ * {@link Row} has a {@link Summary}, with the totals of the whole archive and the entry numbers of the parts.
+ * {@code parts().newest()} is the number of the newest part, or 0 if the recent part is empty.
  *
- * <p>The state is in the stream's {@link Row}, so a stream may have many of these objects. Only one of them appends.
+ * <p>The usual fold of a young stream goes like this:
  *
- * <p>The recent part consists of a <i>body</i> and the pieces after it, which are together its <i>parts</i>. The row's
- * <i>summary</i> has the totals of the whole archive. A <i>cycle</i> is the number of a roll file's day or hour.
- * <i>Forced</i> means fsynced. Each part is one numbered <i>entry</i> of the queue. {@code parts().newest()} is the
- * number of the stream's newest entry, or 0 if the recent part is empty. A {@link Mark} is a flag of the row.
+ * <ol>
+ *   <li>{@link #verifyBeforeFold} returns the newest readable event, after which the fold continues.
+ *   <li>{@link #append} collects the new events in a {@link Piece}, in memory.
+ *   <li>{@link #forceSoon} hands the piece to the queue's writer. To <i>force</i> is to fsync. After the fsync, the
+ *       writer updates the row, and readers see the events.
+ *   <li>{@link #publish} checks if the recent part has grown too large. If so, {@link Moves} later copies its events to
+ *       the folder, in the background. That is called a <i>move</i>.
+ * </ol>
+ *
+ * <p><b>Direct streams.</b> While a stream is direct, this class passes all calls to the folder. A young stream
+ * <i>leaves</i> the queue and becomes direct if, for example, one fold is too large. A direct stream <i>enters</i> the
+ * queue and becomes young after some small folds. Callers notice neither change.
+ *
+ * <p><b>A loss at the end.</b> The entries with a stream's newest events may become unreadable, through damage or a
+ * removed file. Suppose that W is event 80, and the piece with events 76 to 80 is lost. W stays at 80, but
+ * {@link #readableThrough} goes back to 75. The fold searches memory and the live log for 76 to 80, and archives them
+ * again. Events that it doesn't find are archived as a loss. Until then, the summary remembers event 80 in
+ * {@code mayReachThrough} and {@code ordinalBeforeLoss}.
+ *
+ * <p>The lasting state is in the row, so a stream may have many of these objects. Only one of them appends. A
+ * <i>cycle</i> is the number of a roll file's day or hour, and a {@link Mark} is a flag of the row.
  */
 final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /**
-     * Number of folds after which a stream that can't use pieces leaves the queue. Each fold of such a stream rewrites
-     * all its earlier events.
+     * Number of folds after which a stream that may not use pieces leaves the queue. Each fold of such a stream writes
+     * a new body, with all its earlier events. {@link #forceOrChange} says which streams these are.
      */
     static final int REWRITES_MAX = 64;
     /** Number of consecutive small folds after which a direct stream returns to the queue. */
     static final int SMALL_FOLDS = 3;
 
-    /** Number of pieces after which a checkpoint of producers is worthwhile, because each piece costs a read. */
+    /**
+     * Number of pieces after which a fold should add a checkpoint of the stream's producers. An opening reads the
+     * producers' requests from the last checkpoint on, and each piece in that range costs a read.
+     */
     private static final int CHECKPOINT_PIECES = 8;
 
     private final SharedQueue queue;
@@ -81,7 +100,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     @SuppressWarnings("ArrayRecordComponent") // nobody compares these
     private record Seen(Row row, ArchiveParts parts, byte[] encoded, Summary summary) {}
 
-    /** Null until the stream has had a row. */
+    /** The row as this object last saw it; null until the stream has had a row. Read it through {@link #seen()}. */
     private volatile @Nullable Seen seen;
     /** The folder's archive as last found, so that calls still have one after the stream's deletion. */
     private volatile @Nullable ArchiveAppender lastFolder;
@@ -109,7 +128,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         seen = see(row, new ArchiveParts(queue, row, id), beforeDeletion);
     }
 
-    /** The archive of a stream with a folder. */
+    /** Creates the archive of a stream that has a folder. The stream's row, if any, is looked up at the first use. */
     YoungArchive(SharedQueue queue, StreamId id, ArchiveAppender folder) {
         this.queue = queue;
         this.id = id;
@@ -169,7 +188,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return found;
     }
 
-    /** Applies {@code direct} to the folder of a direct stream, and otherwise {@code recent} to the row. */
+    /** Returns the result of {@code direct} for a direct stream, and that of {@code recent} for a young one. */
     private <T> T dispatch(Function<ArchiveAppender, T> direct, Function<Seen, T> recent) {
         Seen now = seen();
         return now == null ? direct.apply(folder()) : recent.apply(now);
@@ -239,9 +258,9 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             Base base = now.summary.base();
             long moved = base == null ? 0 : base.count().events();
             long all = now.summary.count().events();
-            // Add the folder's events, which exclude pruned ones, and the events that only the recent part has. The
-            // folder may reach beyond the base after a move. For example, with 80 events in all, the base at 40 and the
-            // folder at 70, only the last 10 are added.
+            // The result is the folder's events, without pruned ones, plus the events that only the recent part has.
+            // After a move, the folder may end above the base, so that both have some events. For example, 80 events
+            // were ever archived, the base is at 40, and the folder ends at 70. Then only the last 10 are added.
             return ofFolder(
                     folder -> folder.events()
                             + Math.max(
@@ -324,9 +343,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         if (now == null) {
             folder().open();
         } else if (!now.row.is(Mark.CHECKED) || !now.row.state().isAlive()) {
-            // The flag CHECKED is missing at the first use since the stream was idle. checkEnd() reads the newest
-            // entry, and moves the summary's end back if that entry is gone. For a deleted stream, it throws.
+            // This is the first use since the stream was idle, or the stream is deleted. checkEnd() throws for a
+            // deleted stream. Otherwise it reads the newest entry, moves the summary's end back if that entry is gone,
+            // and sets the flag CHECKED.
             now.parts.checkEnd();
+            // Continue a move that an earlier process has left unfinished.
             queue.moves.opened(now.row);
         } else {
             // Opens the folder, if there is one.
@@ -428,17 +449,20 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         writesFolder = false;
         Seen now = seen();
         if (now == null) {
+            // This fold will extend the folder. A failed attempt to make the stream young may have left an entry in the
+            // queue, which has the folder's old end. Remove that entry first.
             queue.moves.dropFailedEntries();
             return folder().verify();
         }
         if (now.row.is(Mark.FOLDER_DOUBTED)) {
-            // The folder's files may have changed. Verifying throws, or corrects the folder's end.
+            // A check has found that the folder's files have changed unexpectedly. verify() either throws, or moves the
+            // folder's end back to the last readable event.
             var unused = ofFolder(ArchiveAppender::verify, Position.ZERO);
             queue.rows.unmark(now.row, Mark.FOLDER_DOUBTED);
         }
-        // The queue has lost files, perhaps with this stream's newest entry. Clear the row's flag CHECKED, so that
-        // open() below reads that entry again. If the entry is gone, the position that this method returns lies below
-        // W, and the fold searches for the lost events.
+        // If the queue has lost files, this stream's newest entry may be among them. Clear the flag CHECKED then, so
+        // that open() below reads that entry again. If the entry is gone, this method returns a position below W, and
+        // the fold searches for the lost events.
         if (queue.log().mayLack(now.summary.parts().newest())) {
             queue.rows.unmark(now.row, Mark.CHECKED);
         }
@@ -458,7 +482,13 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         return Math.max(newest, rule(now.row).cycleFor(event, queue.wallMs()));
     }
 
-    /** Appends to the folder of a direct stream, or to the piece under way. */
+    /**
+     * Adds excerpts to the running fold.
+     *
+     * @param time the position whose time selects the roll file
+     * @param direct appends the excerpts to the folder of a direct stream
+     * @param recent adds the excerpts to the piece of a young stream; also receives their cycle
+     */
     private void write(Position time, Consumer<ArchiveAppender> direct, ObjIntConsumer<Piece> recent) {
         Seen now = seen();
         if (now == null) {
@@ -565,21 +595,21 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         byte[] excerpts = piece.end();
         Summary next = piece.addTo(now.summary);
-        // `hasPieces` says that the stream is allowed to use pieces, not that it has any. Without them, each fold
-        // rewrites the whole body. Pieces are allowed if the queue's format has them, and the stream is adopted or
-        // plain. Plain means that its events arrive in their final order, and that it is no member of a spread stream.
-        boolean hasPieces = queue.writesPieces()
+        // A stream may use pieces if the queue's stored format has them, and the stream is adopted or plain. Plain
+        // means that its events arrive in their final order, and that it is no member of a spread stream. Any other
+        // stream writes a whole new body with each fold.
+        boolean mayUsePieces = queue.writesPieces()
                 && (id.generation().isAdopted() || queue.host().isPlain(id));
-        if (mustLeave(next, excerpts.length, hasPieces)) {
+        if (mustLeave(next, excerpts.length, mayUsePieces)) {
             // Write the recent part and this fold's excerpts to the folder. The stream is direct from now on.
             smallFolds = 0;
             queue.moves.leave(now.row, excerpts, piece::addTo);
             return null;
         }
-        // The usual case: the stream has an entry in the queue already, and the fold adds a piece after it. That isn't
-        // possible after a loss at the end (ordinalBeforeLoss > 0), because the row still lists the unreadable entries.
-        // The new body below replaces them.
-        if (hasPieces && now.summary.parts().newest() > 0 && now.summary.ordinalBeforeLoss() == 0) {
+        // The usual case: the stream has events in the queue already, and this fold adds a piece after them. After a
+        // loss at the end (ordinalBeforeLoss > 0), the row still lists the unreadable entries. The fold then writes a
+        // new body instead, which replaces those entries.
+        if (mayUsePieces && now.summary.parts().newest() > 0 && now.summary.ordinalBeforeLoss() == 0) {
             return Change.ofPiece(now.row, excerpts, piece::addTo);
         }
         // Otherwise write a body: the stream's existing recent part, if any, followed by this fold's excerpts.
@@ -596,27 +626,28 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     /**
-     * True if this fold must take the stream out of the shared queue, and make it direct.
+     * True if this fold must take the stream out of the shared queue, and make it direct. That is usually so if the
+     * stream is too large for the queue.
      *
-     * <p>A stream may have a known or suspected loss after its last event ({@code isCertain()} is false). Only the
-     * summary records that, and a folder has no field for it. So such a stream remains in the queue although it is too
-     * large, until its recent part exceeds the hard limit {@link SharedQueue#BYTES_CEILING}.
+     * <p>The exception is a stream with a known or suspected loss after its last event ({@code isCertain()} is false).
+     * Only the summary records such a loss, and a folder has no field for it. So this stream stays in the queue until
+     * its recent part exceeds the hard limit, {@link SharedQueue#BYTES_CEILING}.
      *
-     * @param next the summary with this fold's events, but without its bytes
-     * @param hasPieces true if the stream may use pieces
+     * @param next the summary with this fold's events; its {@code parts()} don't include this fold yet
+     * @param pieceBytes the size of this fold's excerpts
      */
-    private boolean mustLeave(Summary next, int pieceBytes, boolean hasPieces) {
+    private boolean mustLeave(Summary next, int pieceBytes, boolean mayUsePieces) {
         int bytes = next.parts().bytes() + pieceBytes;
         // True if background moves keep the recent part small, by copying its events to the folder while the stream
         // stays young. Adopted streams, and those without pieces, get no such moves.
-        boolean canMove = hasPieces && !id.generation().isAdopted();
+        boolean canMove = mayUsePieces && !id.generation().isAdopted();
         // A stream with such moves leaves only if this one fold is too large. Any other stream leaves when its whole
         // recent part is too large, when it has a folder already, or after too many rewrites.
         boolean isTooLarge = canMove
                 ? pieceBytes > queue.bytesMax()
                 : bytes > queue.bytesMax()
                         || next.base() != null
-                        || (!hasPieces && next.end().folds() > REWRITES_MAX);
+                        || (!mayUsePieces && next.end().folds() > REWRITES_MAX);
         return bytes > SharedQueue.BYTES_CEILING || (isTooLarge && next.isCertain());
     }
 
@@ -639,6 +670,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         Seen now = seen();
         Position next;
         try {
+            // A file can only be pruned if a newer one exists, so the recent part may have to move to the folder first.
+            // If that move isn't due yet, `next` is the end of the file that the move would make prunable.
             next = now == null ? Position.MAX : queue.moves.beforePrune(now.row, olderThan, bytesMax);
         } catch (ArchiveException failure) {
             // Prune the older files although the move failed, because the disk may need the room.
