@@ -10,23 +10,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last position of each stream in the tier, as a shard's new owner has listed it. If Redis has lost events, that
- * owner numbers new events from there. An upload of the previous owner may still arrive, with other events under the
- * same ordinals. These ends identify such a segment, so that all readers of the tier ignore it.
+ * The position at which each stream ended in the tier, when a shard's new owner listed it. These <i>ends</i> identify
+ * the <i>late</i> segments: uploads of an earlier owner that arrive after that listing. All readers of the tier ignore
+ * them.
  *
- * <p>The ends are stored in a claim ({@link TierOwner#storeEnds}). The keys are digests of the folders' names, because a
- * claim outlives deleted streams.
+ * <p>For example, the tier has a stream up to ordinal 100 when the new owner lists it, and Redis has lost 101 to 120.
+ * The new owner continues after 100, and gives those ordinals to other events. If the old owner's segment with 101 to
+ * 120 then arrives, it contradicts the new owner's. It ends above the stored end, and so is ignored.
+ *
+ * <p>The ends are the content of a claim ({@link TierOwner#storeEnds}). The keys are digests of the streams' folder
+ * names, because a claim outlives deleted streams.
  *
  * <pre>
  * {"ends":{"5f0c…":"1790000000123-4","9b21…":"1790000000200-0"},"all":false,"digest":"77d3…"}
  * </pre>
  *
- * <p>For example, the tier has a stream up to ordinal 100 when the new owner lists it, and Redis has lost 101 to 120.
- * The new owner numbers its own events from there. If the old owner's segment with 101 to 120 then arrives, it ends
- * above the stored end, and is ignored.
- *
- * @param epoch number of that claim; it limits the segments of all earlier ones
- * @param ofAllFolders true if a folder that the listing lacked counts as empty. Otherwise an operator can put a missing folder back
+ * @param epoch number of that claim. Only a segment that was stored under a lower number can be late
+ * @param ofAllFolders true if a stream that the listing lacked counts as empty, so that all its segments are late. With
+ *     false none are, and an operator can put a missing folder back
  */
 record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolders) {
     static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of(), false);
@@ -86,7 +87,8 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
 
     /**
      * The range of a segment; null for other objects, and for segments of the shared queue. The queue needs no end
-     * here, because each owner's first upload shuts out its late segments.
+     * here. Once the new owner has uploaded to it, {@code SegmentChain} uses only the segments that this owner has
+     * continued from.
      */
     private static StreamObjects.@Nullable Range rangeOf(ObjectStore.Stored object) {
         return StreamObjects.isOfQueue(object.name()) ? null : StreamObjects.Range.of(object.name());

@@ -10,15 +10,19 @@ import java.util.regex.Pattern;
 
 /**
  * The marker objects that record the {@link StoredFormat} of a tier or a backup, and keep older versions from using it.
- * The first release knew no markers. So each marker lies where that release must read it, and can't accept it:
+ * A version that knows these markers refuses a format that is too new. But the first release knew no markers. So each
+ * format has three, and each is disguised as an object that the first release must read, and can't accept:
  *
  * <pre>
- * owner/needs-a-newer-version_format-2                 the newest claim: no older server becomes the owner, or stays it
- * s/!needs-a-newer-version/format-2/stream/mark.json   a stream's record: no older server restores, or adds to a backup
- * cluster/needs-a-newer-version_format-2               another cluster's claim: no older node joins, whatever Redis holds
+ * owner/needs-a-newer-version_format-2
+ *     looks like the claim of a later owner, so an older server doesn't upload
+ * s/!needs-a-newer-version/format-2/stream/mark.json
+ *     looks like a stream's record that can't be used, so an older server neither restores nor adds to a backup
+ * cluster/needs-a-newer-version_format-2
+ *     looks like the claim of another cluster, so an older node doesn't join, whatever Redis holds
  * </pre>
  *
- * A cluster marks its tier, and the folder of each shard in it. Calls block.
+ * <p>A cluster marks the top of its tier, and the folder of each shard in it. Calls block.
  */
 public final class FormatMark {
     private static final String NEEDS = "needs-a-newer-version";

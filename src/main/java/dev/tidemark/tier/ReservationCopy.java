@@ -11,25 +11,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The tier's copy of a shard's id reservation, with the <i>run</i> of Redis that the owner uses: the ids of Redis that
- * change at a restart or failover. The whole copy is encoded in the name of an object next to the claims, so one
- * listing shows both. The highest name is the current copy.
+ * The tier's copy of a shard's id reservation. The owner keeps its reservation in Redis, but Redis can lose it in a
+ * failover. The next owner therefore compares the two. For example, Redis has reservation number 7, and the tier has
+ * number 8. Redis has then gone back in time, and new ids must begin above the copy's limit.
+ *
+ * <p>The copy also names the run of Redis that the owner uses, and the runs that the shard has <i>left</i>. A run is
+ * left once an owner has moved from there to another primary. A new owner that finds itself on such a run is on a
+ * replaced primary.
+ *
+ * <p>The whole copy is encoded in the name of an object. That object lies next to the <i>claims</i>, the numbered
+ * objects that name the tier's owners, so one listing shows both. The highest name is the current copy.
  *
  * <pre>
  * owner/reserved_&lt;claim&gt;_&lt;number&gt;_&lt;moves&gt;_&lt;highMs&gt;_&lt;run&gt;.&lt;earlier run&gt;…
  * </pre>
  *
- * <p>A shard has <i>left</i> a run once its owner has moved from there to another primary.
- *
- * <p>Each owner stores such copies, because Redis can lose its own in a failover. The next owner compares the two, and
- * so learns if Redis has gone back in time, and above which time it must begin its ids.
- *
- * @param claim number of the writer's claim. It comes first, because the copy of an earlier owner may arrive late
+ * @param claim number of the writer's claim. It comes first in the name, so that an earlier owner's copy never wins,
+ *     even if it arrives late
  * @param number rises with each reservation. A Redis with a lower one has lost data
- * @param moves 0 unless the copy only announces a new run, and repeats an earlier number
- * @param highMs the reservation's limit. The owner assigns no id at or above this time without a further copy,
- *     unless all replicas have the higher limit
- * @param runs digests of the present run, and then of the last runs that owners have left
+ * @param moves 0 for a new reservation. After a failover, the owner records the new run in a copy that repeats the last
+ *     {@code number}. It counts such copies here, so that each has a higher name than the one before
+ * @param highMs the reservation's limit. The owner assigns no id at or above this time without a further copy, unless
+ *     all replicas of Redis have the higher limit
+ * @param runs digests of the present run, and then of the last runs that were left
  */
 public record ReservationCopy(long claim, long number, long moves, long highMs, List<String> runs) {
     public static final ReservationCopy NONE = new ReservationCopy(0, 0, 0, 0, List.of());
@@ -103,8 +107,9 @@ public record ReservationCopy(long claim, long number, long moves, long highMs, 
     public ReservationCopy next(Term term, long ofNumber, long ofMoves, long ofHighMs, String run) {
         String present = digest(run);
         // The earlier runs follow the present one in the list, as runs that were left. Leave out those of the same
-        // Redis process. A process forgets after an hour that it was promoted, and then reports its first run again,
-        // which must not look like a run that an owner has left.
+        // Redis process. A run's text has two parts: the process's id, and the id of the primary that it has replaced,
+        // if any. Redis forgets the second part an hour after its promotion, so the same process can report an earlier
+        // text again. That must not look like a return to a run that was left.
         Stream<String> left = runs.stream().filter(other -> !process(other).equals(process(present)));
         return new ReservationCopy(
                 Math.max(claim, term.number()),

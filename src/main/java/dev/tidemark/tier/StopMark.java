@@ -43,8 +43,8 @@ public record StopMark(String ends, String reservation) {
     }
 
     /**
-     * The number of lost events for the digest. It is 0 for an adopted stream, because a loss at its end is in its
-     * record, and not in the copy of its archive.
+     * The number of lost events for the digest. An adopted stream counts as 0. A loss at its end is stored in its
+     * record, and not in its segments, so a restored archive might have another number than the original.
      */
     private static long lost(StreamId stream, ArchiveCount count) {
         return stream.generation().isAdopted() ? 0 : count.lost();

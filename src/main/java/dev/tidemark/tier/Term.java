@@ -10,20 +10,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The claim in the tier under which a shard's owner serves: its own claim, or that of a previous owner that has ended.
- * A later owner must store a higher claim before it serves, unless this owner has ended too. So a listing of the claims
- * shows whether the term is over.
+ * The claim in the tier under which a shard's owner serves. Claims are numbered objects, and a new owner stores one
+ * with a higher number. So a listing of the claims shows whether the term is over, even if Redis has forgotten the
+ * take-over.
  *
- * @param claim the name of that claim
- * @param heirs the servers that have continued the term. Each tries to store a claim of its own, and may have died
- *     without learning that it succeeded
+ * <p>Usually an owner serves under its own claim, and stores that before it serves. There is a shortcut if the previous
+ * owner is known to have stopped or died. The new owner then <i>continues the term</i> as its <i>heir</i>: it serves at
+ * once under the previous owner's claim, while its own claim is still on its way.
+ *
+ * <p>For example, A has claim 7, and dies. B continues term 7, and stores claim 8. A listing with 7 and 8 doesn't end
+ * the term, because B is an heir. If C, which is no heir, stores claim 9, the term is over, and B must stop.
+ *
+ * @param claim the name of the claim's object
+ * @param heirs the servers that have continued the term, newest first, named as in their claims. An heir may have died
+ *     without learning that its claim was stored
  */
 public record Term(String claim, List<String> heirs) {
     private static final Logger LOG = LoggerFactory.getLogger(Term.class);
 
     /**
-     * Maximum number of heirs that are remembered. The claim of an older one is mistaken for a successor's, which costs
-     * one more start.
+     * Maximum number of heirs that are remembered. If a forgotten heir's claim shows up, it is mistaken for a
+     * successor's. The owner then stops needlessly, and the shard starts once more.
      */
     private static final int HEIRS_MAX = 8;
 
@@ -77,8 +84,9 @@ public record Term(String claim, List<String> heirs) {
     public record Listed(int format, ReservationCopy copy) {}
 
     /**
-     * Lists the claims, to confirm that the term isn't over. Earlier writes count only if this succeeds: of two owners
-     * that each store an object and then list, at least one sees the other. Blocks.
+     * Lists the claims, to confirm that the term isn't over. An owner's earlier writes to the tier count only if this
+     * succeeds. A successor stores its claim first, and lists afterwards. So either this listing shows the successor,
+     * or the successor's listing shows those writes. Blocks.
      *
      * @throws IOException also if the term is over
      */
@@ -96,7 +104,8 @@ public record Term(String claim, List<String> heirs) {
     }
 
     /**
-     * Stores a copy of the reservation, and removes the earlier ones. Any later owner finds it if this succeeds. Blocks.
+     * Stores a copy of the shard's id reservation, and removes the earlier copies. Any later owner finds the copy if
+     * this succeeds. Blocks.
      *
      * @param next makes the copy from the newest one
      * @param scratch a file that may be written and removed

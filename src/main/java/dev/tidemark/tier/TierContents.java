@@ -20,11 +20,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects of a tier that a start would use, for a process that copies the tier and doesn't own it. Calls block, and
- * change nothing.
+ * The objects of a tier that a server would use if it started on a new data directory. Replaced and pruned segments and
+ * deleted streams are left out. This is for a process that copies the tier, and doesn't own it. Calls block, and change
+ * nothing.
  *
  * @param claims the claims of the owners, oldest first. They were listed before the streams.
- * @param streams the streams that a start from this tier would have
+ * @param streams the streams that such a server would have
  */
 public record TierContents(List<Stored> claims, List<StoredStream> streams) {
     /**

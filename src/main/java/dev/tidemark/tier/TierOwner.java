@@ -21,19 +21,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server's ownership of a tier. Each owner stores a numbered <i>claim</i>, the object
- * <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name wins. A new owner stores its claim before it
- * lists anything else. So it finds every object that its predecessor stored before a successful {@link #check}.
+ * A server's ownership of a tier. Only one server may upload at a time, but a store has no locks. So each owner stores
+ * a numbered <i>claim</i>, the object <code>owner/&lt;epoch&gt;_&lt;server&gt;</code>, and the highest name wins. Calls
+ * block; one thread at a time.
  *
- * <p>A server that stops with everything uploaded adds a last claim, which holds a {@link StopMark}. Calls block; one
- * thread at a time.
+ * <ol>
+ *   <li>A new owner lists the claims ({@link #listNewestClaim}), and stores its own with the next number. A single
+ *       server does that in {@link #begin}, and a cluster's owner of a shard in {@link #claimAfter}.
+ *   <li>Only then does it list the segments that it continues from ({@link #listForUploads}).
+ *   <li>After its uploads, the owner lists the claims again ({@link #check}). If its claim is still the highest, any
+ *       successor will find those uploads. Otherwise this owner is <i>fenced</i>, and uploads no more.
+ *   <li>A server that stops with everything uploaded adds a last claim ({@link #markCleanStop}). That claim holds a
+ *       {@link StopMark}, which shows the next owner that no event is missing.
+ * </ol>
+ *
+ * <p>An upload of a fenced owner may still arrive after the successor's listing. Such a segment is <i>late</i>, and may
+ * have other events than the successor under the same ordinals. So a cluster's owner stores a second claim, with the
+ * position at which each stream ended in its listing ({@link #storeEnds}). All later listings leave out the earlier
+ * owners' segments beyond these <i>ends</i>.
  *
  * <p>Two epochs occur here. A claim's <i>epoch</i> is its number in this tier. The <i>shard's epoch</i> is the number
- * that a cluster gives to the owner that it <i>appoints</i>, and is part of that server's name in the claim.
+ * that a cluster gives to the owner that it <i>appoints</i>. Without their leading zeros, names look like this:
+ *
+ * <pre>
+ * owner/7_&lt;id&gt;          epoch 7, of the single server whose data directory has this id
+ * owner/8_-stopped      the marker of that server's clean stop
+ * owner/7_12-&lt;id&gt;       in a cluster: epoch 7, of the owner with the shard's epoch 12
+ * </pre>
  */
 public final class TierOwner {
     private static final Logger LOG = LoggerFactory.getLogger(TierOwner.class);
     static final String OWNERS = "owner/";
+
+    /** Matches the claim of a cluster's owner. Group 1 is the shard's epoch. */
     private static final Pattern APPOINTED = Pattern.compile(OWNERS + "\\d+_(\\d{19})-.*");
 
     /**
@@ -55,8 +75,13 @@ public final class TierOwner {
     static final String EMPTY = "{}\n";
 
     private final ObjectStore store;
+
+    /** The part of a claim's name that identifies this server. */
     private final String server;
+
     private final Path data;
+
+    /** The shard's epoch; 0 for a single server. */
     private final long shardEpoch;
 
     /** The name of this server's claim; empty until one is stored. */
@@ -68,10 +93,10 @@ public final class TierOwner {
     /** The claims that {@link #listNewestClaim} has last listed, oldest first. */
     private List<ObjectStore.Stored> claims = List.of();
 
-    /** The newest copy of the shard's id reservation in that same listing. */
+    /** The newest copy of the shard's id reservation in that same listing. Such copies lie next to the claims. */
     private ReservationCopy copy = ReservationCopy.NONE;
 
-    /** The segments that the last listing has left out; see {@link EndsAfterLoss}. */
+    /** The late segments that the last listing has left out. */
     private List<ObjectStore.Stored> late = List.of();
 
     private volatile boolean fenced;
@@ -98,7 +123,7 @@ public final class TierOwner {
         return String.format(Locale.ROOT, "%019d-%s", shardEpoch, id);
     }
 
-    /** The term that {@link #claimAfter} has begun. */
+    /** The term of the claim that {@link #claimAfter} has stored. No other owner has continued that term yet. */
     public Term term() {
         return new Term(name, List.of());
     }
@@ -130,8 +155,8 @@ public final class TierOwner {
     }
 
     /**
-     * The newest event in the streams' folders that this data directory, or a copy of it, has uploaded. Call {@link
-     * #listNewestClaim} first.
+     * The newest event that this data directory, or a copy of it, has uploaded. A directory that lacks this event is an
+     * older copy. Adopted streams and the shared queue don't count. Call {@link #listNewestClaim} first.
      */
     public Position newestUploaded(TierListing listing) {
         // Find the highest epoch that another server has had. Every segment with a higher epoch was stored by this data
@@ -163,8 +188,9 @@ public final class TierOwner {
     }
 
     /**
-     * Lists the tier for a restore. Uploads continue from the same listing, so that a late segment can't put the
-     * uploaded position above the watermark.
+     * Lists the tier for a restore, and keeps the listing for {@link #listForUploads}. A second listing might show a
+     * late segment. The tier would then seem to have more events than the restored archive, and uploads would skip the
+     * archive's next events.
      */
     public TierListing listForRestore() throws IOException {
         restored = list();
@@ -188,8 +214,10 @@ public final class TierOwner {
     }
 
     /**
-     * The newest {@link EndsAfterLoss} among the kept claims. Ends don't count if a successor's claim has the same
-     * number, because that successor never saw them.
+     * The newest ends that {@link #storeEnds} has stored, among the last {@link #CLAIMS_KEPT} claims.
+     *
+     * <p>An owner may store its ends as claim 8 just when a successor stores its own first claim as 8 too. The
+     * successor has never seen those ends, and may have restored segments beyond them. So those ends are skipped.
      */
     static EndsAfterLoss fixedEnds(ObjectStore store, List<ObjectStore.Stored> claims) throws IOException {
         // Go from the newest claim to the oldest. A claim with ends is longer than an ordinary one. Claims of the same
@@ -207,11 +235,12 @@ public final class TierOwner {
     }
 
     /**
-     * Stores a further claim with the {@link EndsAfterLoss} of the restored archives. Call it before any upload. Redis
-     * must have confirmed the ownership after {@link #claimAfter}, or this claim could override a successor's.
+     * Stores a further claim, with the position at which each stream ended in the listing of the restore. Call it
+     * before any upload. Redis must have confirmed the ownership after {@link #claimAfter}, or this claim could
+     * override a successor's.
      *
-     * @param ofAllFolders true if a stream that the listing lacked counts as empty, so that all its segments of
-     *     earlier owners are ignored
+     * @param ofAllFolders true if a stream that the listing lacked counts as empty, so that all its segments of earlier
+     *     owners are late. The caller asks for that if it suspects that Redis has lost events
      */
     public void storeEnds(boolean ofAllFolders) throws IOException {
         String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders);
@@ -251,9 +280,10 @@ public final class TierOwner {
     }
 
     /**
-     * True if a later server has claimed the tier. Until this server has a claim, the shard's epochs are compared.
-     * After that the claims are, because a shard's epochs can restart after a loss of Redis. Changes nothing; any
-     * thread.
+     * True if a later server has claimed the tier. Changes nothing; any thread.
+     *
+     * <p>A server that has no claim yet compares its shard's epoch with that in the newest claim. Once it has a claim,
+     * it compares the claims' names. That is safer, because a shard's epochs can restart if Redis loses its data.
      */
     public boolean hasSuccessor() throws IOException {
         List<ObjectStore.Stored> listing = store.list(OWNERS);
@@ -322,8 +352,10 @@ public final class TierOwner {
     }
 
     /**
-     * The marker of a clean stop in the claim that {@link #listNewestClaim} has found. Null if there is none, or if the restored
-     * archives don't match it.
+     * The marker of a clean stop in the claim that {@link #listNewestClaim} has found. Null if there is none, or if the
+     * restored archives don't match it.
+     *
+     * @param isWhole returns true if the restored archives have everything that the marker describes
      */
     public @Nullable StopMark newestMark(Predicate<StopMark> isWhole) throws IOException {
         StopMark mark = markIn(store, claims);
@@ -335,9 +367,10 @@ public final class TierOwner {
     }
 
     /**
-     * Takes the {@link #newestMark} for a single server on a new data directory, and stores a claim. That claim
-     * invalidates the marker before any client is served. If the process ends in between, the next start reports a
-     * possible loss.
+     * Returns the {@link #newestMark} for a single server on a new data directory. If there is a marker, this also
+     * stores a claim at once. The marker says that the tier has every event, so it must be invalid before this server
+     * accepts new ones. If the process dies before the caller has stored the marker's id reservation, the next start
+     * reports a possible loss.
      */
     public @Nullable StopMark inherit(Predicate<StopMark> isWhole) throws IOException {
         String newest = listNewestClaim();
@@ -349,9 +382,13 @@ public final class TierOwner {
     }
 
     /**
-     * Makes sure that this server has the newest claim, and returns its epoch. A single server stores a new claim at
-     * each start, which overrides a late marker of its last stop. A shard's server has called {@link #claimAfter} at its
-     * start, and never takes the tier back.
+     * Makes sure that this server has the newest claim, and returns its epoch.
+     *
+     * <p>A single server stores a new claim at each start. The marker of its last stop may arrive late, and this claim
+     * outranks it. A shard's server has called {@link #claimAfter} at its start. It fails here if it has a successor,
+     * and never takes the tier back.
+     *
+     * @param newest the result of {@link #listNewestClaim}
      */
     public long begin(String newest) throws IOException {
         // This server has no claim yet, or its claim isn't the newest any more.

@@ -45,15 +45,31 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open backup, to which a run adds records and segments. The caller fetches these from a running server. Stored
- * objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write to a backup
- * at a time. Calls block; one thread.
+ * A backup in a store, opened for one run that adds records and segments. The caller, {@link BackupJob}, fetches these
+ * from a running server. A run goes like this:
  *
- * <p>A <i>hole</i> is a range of events that the server had removed before a run could copy them. A <i>cut</i> is the
- * position up to which the backup has all members of a spread stream.
+ * <ol>
+ *   <li>{@link #open} lists the store, to learn how far it has each stream.
+ *   <li>{@link #markMissingAsDeleted} stores tombstones for the streams that the server doesn't have any more.
+ *   <li>For each stream, {@link #add} stores the segments after {@link #through}, and {@link #record} the record.
+ *   <li>{@link #holes} and {@link #warnings} report what the backup lacks.
+ * </ol>
+ *
+ * <p>A spread stream has a record at the top of the backup ({@link #spreadRecord}). Each of its members is stored like
+ * a stream in a subfolder, which is a {@code Backup} of its own ({@link #member}). Last comes the stream's <i>cut</i>,
+ * the position up to which the backup has all members.
+ *
+ * <p>A backup can lack events in two ways. A <i>hole</i> is a range that the server had pruned before a run could copy
+ * it; the run then counts as failed. A <i>gap</i> is a range that was lost or damaged on the server too, and only
+ * causes a warning.
+ *
+ * <p>Stored objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write
+ * to a backup at a time. Calls block; one thread.
  */
 public final class Backup {
     private final ObjectStore store;
+
+    /** The state of each generation of a stream or journal, by its folder in the store. */
     private final Map<String, Known> streams = new TreeMap<>();
 
     /** Messages about the holes that this run has found, including those in members. */
@@ -73,7 +89,10 @@ public final class Backup {
     /** The streams in whose new events this run has found a gap, including gaps in members. */
     private final Set<StreamName> withGaps;
 
-    /** True if the backup is known to have the {@link FormatMark} for blocks. */
+    /**
+     * True if the backup is known to have the {@link FormatMark} for compressed blocks of events, which keeps versions
+     * that can't read them away.
+     */
     private boolean isMarked;
 
     /** The state of one stream in the backup. */
@@ -132,9 +151,10 @@ public final class Backup {
     }
 
     /**
-     * Takes the list of the server's streams. The backup's other streams and their journals are marked as deleted, so
-     * that a restore leaves them out. Their events stay.
+     * Marks the backup's streams as deleted that the server doesn't have any more, and their journals too. A restore
+     * then leaves them out. Their events stay.
      *
+     * @param there all streams of the server
      * @throws IOException if the server has none of the backup's streams: then this is the backup of another server
      */
     public void markMissingAsDeleted(Set<StreamId> there) throws IOException {
@@ -170,16 +190,17 @@ public final class Backup {
                 storeTombstone(record);
             }
         }
-        // The old events of a recreated adopted key aren't deleted: they keep their generation under another name.
+        // If an adopted Redis key is recreated, its old events become a stream of another name, with the same
+        // generation. The old name has got a tombstone above, but nothing is deleted, so leave it out of the warning.
         Set<Generation> present = there.stream().map(StreamId::generation).collect(Collectors.toSet());
         markedDeleted.removeIf(record -> present.contains(record.id().generation()));
     }
 
     /**
-     * Takes the current journal of one of the server's streams. Other journals of that name are marked as deleted.
+     * Marks the backup's journals of a name as deleted, except the one that the server has now.
      *
      * @param name name of a journal of groups or of checkpoints; a stream's own name means its journal of groups
-     * @param present null if the stream has none
+     * @param present the server's journal of that name; null if it has none
      */
     public void journal(StreamName name, @Nullable StreamId present) throws IOException {
         for (StreamRecord record : journals.getOrDefault(name.isJournal() ? name : name.journal(), List.of())) {
@@ -240,7 +261,11 @@ public final class Backup {
         return member;
     }
 
-    /** Stores the record of a spread stream as a whole. Call this before anything is added to its members. */
+    /**
+     * Stores the record of a spread stream as a whole. Call this before anything is added to its members.
+     *
+     * @param ofHead the text of the head's record. Its settings are kept, and its state as a member is left out
+     */
     public void spreadRecord(StreamId stream, String ofHead) throws IOException {
         StreamRecord head = RecordText.parse(ofHead);
         record(
@@ -270,6 +295,7 @@ public final class Backup {
         }
     }
 
+    /** Stores a stream's next record, after the marker of the stored format that the record needs. */
     private void add(Known known, StreamObjects objects, String record) throws IOException {
         String name = objects.record(StreamObjects.EPOCH, known.records);
         Path file = Files.createTempFile("tidemark", ".json");
@@ -350,8 +376,8 @@ public final class Backup {
     }
 
     /**
-     * Called when the server has no further segment. Remembers a gap if the server's watermark lies beyond the backup's
-     * end.
+     * Called when the server has no further segment of a stream. If its watermark still lies beyond the backup's end,
+     * the events in between are missing. The stream then gets a warning of a gap, unless those events are erased.
      */
     void endsAt(StreamId stream, Position watermark) {
         Known known = known(StreamObjects.of(stream));
@@ -361,8 +387,9 @@ public final class Backup {
     }
 
     /**
-     * Checks that an overlapping segment has the backup's history: it must contain the backup's last event, or damage
-     * at that position. Segments that the server takes from its tier may overlap.
+     * Checks that the server's history hasn't diverged from the backup's. A segment usually begins at the backup's end,
+     * and needs no check. But the server sends a segment from its tier as it is stored, so that one may begin earlier.
+     * It must then contain the backup's last event, or have damage at that position.
      */
     private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
         Position end = through(stream);
@@ -416,8 +443,9 @@ public final class Backup {
     }
 
     /**
-     * Reports a hole if a segment begins after the backup's end. Erased events are no loss. Nor is a hole in a journal,
-     * which is pruned only where a snapshot covers it; the journal's earlier segments are then marked as pruned too.
+     * Reports a hole if a segment begins after the backup's end, with two exceptions. Erased events are no loss. And a
+     * journal is pruned only up to a snapshot, which has the whole state, so its older events aren't needed. The backup
+     * then gets a pruning marker, which makes a restore skip the journal's earlier segments.
      */
     private void reportHole(StreamId stream, Known known, Segment next) throws IOException {
         Position end = known.through;

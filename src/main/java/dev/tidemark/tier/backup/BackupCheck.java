@@ -163,7 +163,10 @@ public final class BackupCheck {
                 damage);
     }
 
-    /** The highest position up to which any member was pruned. A restored stream begins there. */
+    /**
+     * The highest position up to which any member was pruned. A restored stream begins there, because only the events
+     * after it are complete in all members.
+     */
     private static Position begin(BackupMembers backed) throws IOException {
         Position begin = Position.ZERO;
         for (BackupMembers.Member member : backed.members()) {

@@ -202,9 +202,10 @@ public final class BackupJob {
     /**
      * Copies all events that are final now, and returns the id of the last one.
      *
-     * <p>The record is fetched after the last byte of each segment, before the segment is stored. The record must not
-     * be older than the events. A stream's record gets a flag before its finish event is stored, and a server looks for
-     * a finish only if the flag is set. With an older record, a restored stream would seem unfinished.
+     * <p>The stream's record is fetched after the last byte of each segment, and stored before that segment. So the
+     * backup's record is never older than its events. That matters for a finished stream. Its record gets a flag before
+     * the finish event is stored, and a server looks for that event only if the flag is set. With an older record, the
+     * restored stream would seem unfinished.
      */
     private Position copy(Part part, Backup backup) throws IOException {
         Position end = source.fold(part);

@@ -58,18 +58,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds archives from a backup or a tier. Events are written again with the fold's code, because roll files are
- * sparse and change while open, and so aren't copied. Blocks; one thread.
+ * Rebuilds archives from a backup or a tier. A store has no roll files, because those are sparse and change while open.
+ * So the events are written again, with the fold's code. Blocks; one thread.
+ *
+ * <p>Each {@code run} takes these steps:
+ *
+ * <ol>
+ *   <li>{@link #streams} turns a listing of the store into the streams to restore, each with its record and segments.
+ *   <li>{@link #rebuild} writes each stream's segments to a new archive. A missing or damaged segment doesn't fail the
+ *       run: its events are archived as lost.
+ *   <li>The consumer {@code report} gets the result of each stream.
+ * </ol>
+ *
+ * <p>A restore has two uses. The command {@code tidemark restore} writes all events ({@link #run(Path)}). A server that
+ * starts on a new data directory writes only the newest events of each stream ({@link #neededMs}), and later reads
+ * older ones from the tier.
+ *
+ * <p>The next owner of a shard runs the same object twice: in advance, while the previous owner still uploads, and
+ * again at the take-over. The second run writes only the streams that have changed.
  *
  * <p>A <i>pruning marker</i> is an object whose name says up to where retention has removed a stream's segments. A
- * <i>part</i> is one segment, with the range of ids in its name.
+ * {@link Part} is one segment, with the range of ids in its name. An archive's <i>totals</i> are its counts of events
+ * and losses so far. A segment has them at its start and at its end, so a restore can count the events that it lacks.
  */
 public final class Restore {
-    /** Time before the acceptance window whose events a start needs too, because ids can be ahead of the clock. */
+    /** Time that {@link #neededMs} adds to the acceptance window, because ids can be ahead of the clock. */
     private static final long SLACK_MS = 120_000;
 
     /**
-     * Packed size above which a stream counts as large. Large streams take much memory, so fewer are written at a time.
+     * Size of the segments to restore above which a stream counts as large. Large streams take much memory, so fewer
+     * are written at a time.
      */
     private static final long LARGE_BYTES = 16 << 10;
 
@@ -85,15 +103,16 @@ public final class Restore {
     /** Number of records and blocks that were read, and of streams that were written or opened. */
     private final AtomicLong steps = new AtomicLong();
 
-    /** The ends of the archives that were written without any damage. */
+    /** The watermark and totals of each archive that was written without any damage. */
     private final Map<StreamId, ArchiveCount> ends = new ConcurrentHashMap<>();
 
     /** The streams that earlier calls of {@code run} have written. */
     private final Set<BackedUpStream> written = new LinkedHashSet<>();
 
     /**
-     * The streams whose newest events may be among the damaged ones. No later event in their archives would reveal that
-     * loss.
+     * The streams whose newest events may be missing, because of damage in the store. A loss in the middle of an
+     * archive shows as missing ordinals before the next event. A loss at the end has no next event, so the caller must
+     * be warned of it.
      */
     private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
 
@@ -101,7 +120,7 @@ public final class Restore {
 
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
-    /** The data directory whose archives get long files; null if they get daily files. */
+    /** The data directory whose archives get long files, which hold several days; null for one file a day. */
     private @Nullable DataDirectory longFilesIn;
 
     /** A cache of the records that were read. It stays valid, because objects never change. */
@@ -122,9 +141,10 @@ public final class Restore {
     }
 
     /**
-     * A stream in the store.
+     * A stream in the store, with the segments that a restore may use.
      *
-     * @param pruned retention has removed the segments up to here
+     * @param pruned the segments up to here are left out on purpose, and their events are no loss. Retention has
+     *     removed them, or all their events are erased
      * @param needed events before this position needn't be restored
      */
     public record BackedUpStream(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
@@ -156,7 +176,10 @@ public final class Restore {
         progress.moved(state);
     }
 
-    /** True if the restored streams are exactly those of the server that wrote the marker, and none is damaged. */
+    /**
+     * Compares the result with the marker of a server's clean stop. True if the restored streams are exactly those of
+     * that server, with the same watermarks and losses, and none is damaged.
+     */
     public boolean hasAllOf(StopMark mark) {
         return ends.size() == written.size() && mark.isOf(ends);
     }
@@ -167,11 +190,12 @@ public final class Restore {
     }
 
     /**
-     * The tombstones of the deleted streams whose objects aren't all removed from the store yet.
+     * The tombstones of the deleted streams whose objects aren't all removed from the store yet. A new data directory
+     * stores these tombstones, so that its server finishes the removal.
      *
-     * <p>A stream also counts as deleted if the same owner, or a later one, has stored a newer stream under its name.
-     * Otherwise it would come back once the newer one is gone. Records that a backup has written don't count, because a
-     * backup keeps the events of deleted streams.
+     * <p>The store may also have two generations of one name, and no tombstone for the older one. The older stream must
+     * have been deleted, so it gets a tombstone here. Without one, it would come back once the newer stream is gone.
+     * Records that a backup has written are ignored, because a backup keeps the events of deleted streams.
      */
     public List<StreamRecord> tombstones() {
         Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
@@ -194,7 +218,9 @@ public final class Restore {
      */
     private boolean replaces(ObjectStore.Stored newer, ObjectStore.Stored older) {
         StreamId stream = known(older).id();
-        // A successor doesn't delete the shared queue of another data directory, nor the old events of an adopted key.
+        // Two kinds of streams get a new generation without a deletion. Each new data directory may begin its own
+        // shared queue. And if an adopted Redis key is recreated, its old events stay, under another name.
+        // The last line requires that the same owner of the tier, or a later one, has stored the newer record.
         return !stream.name().isShared()
                 && !stream.generation().isAdopted()
                 && !known(newer).deleted()
@@ -219,17 +245,21 @@ public final class Restore {
     }
 
     /**
-     * Writes all streams that weren't deleted, for a single server. The members of a spread stream become the stripes of one stream. A member
-     * without the others, as the folder of a shard has it, is left out: see {@link #leftOut}. A journal comes only with its stream.
+     * Writes all events of all streams that weren't deleted, for a single server. A journal is restored only together
+     * with its stream.
      *
-     * @param root where the archives are to be: an empty directory
+     * <p>A backup has all members of a spread stream, and they become the stripes of one stream. The tier folder of a
+     * shard has only one member. Such a member is left out; see {@link #leftOut}.
+     *
+     * @param root the directory for the archives, which must be empty
      * @throws IOException if there is no backup, or if it can't be read
      * @throws ArchiveException if the archives can't be written
      */
     public void run(Path root) throws IOException {
         TierListing listing = TierListing.of(store);
-        // First decide which names to restore. An ordinary stream is wanted together with its journals. A spread stream
-        // is restored separately below, so it isn't wanted here itself, but the journals of a whole one are.
+        // First decide which names to restore. A record without a membership is that of an ordinary stream, or of a
+        // spread stream as a whole. Both want their journals. The ordinary stream is wanted itself too. The spread
+        // stream goes into "spread" instead, and is merged from its members below.
         Map<StreamName, StreamRecord> spread = new TreeMap<>();
         Set<StreamName> wanted = new HashSet<>();
         for (BackedUpStream stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
@@ -246,8 +276,8 @@ public final class Restore {
                 wanted.remove(name);
             }
         }
-        // A journal's stream may be young, and so have no folder. If there is a shared queue, all journals are
-        // restored.
+        // A young stream may have no folder in the store, only entries in the shared queue. Its name is then unknown
+        // here. So if there is a shared queue, all journals are restored.
         boolean hasQueue = wanted.contains(StreamName.SHARED_QUEUE);
         // Unwanted streams are passed off as deleted, which makes this run skip them. MAX_VALUE asks for all events.
         int count = run(
@@ -314,7 +344,8 @@ public final class Restore {
                 if (new HashSet<>(listing.objects()).containsAll(before)) {
                     throw e;
                 }
-                // Forget the ends of the streams that the failed run has written, because they are written again.
+                // The failed run may have finished some streams, but hasn't added them to "written", so the next run
+                // writes them again. Keep only the ends of the streams in "written".
                 ends.keySet()
                         .retainAll(watermarks().keySet().stream()
                                 .map(StreamRecord::id)
@@ -385,6 +416,7 @@ public final class Restore {
         longFilesIn = data;
     }
 
+    /** The limits of each stream's long files. They come from its own settings, and otherwise from the defaults. */
     private static Function<StreamId, FileBounds> defaultBounds(List<BackedUpStream> streams) {
         Map<StreamId, StreamRecord> records = new HashMap<>();
         streams.forEach(stream -> records.put(stream.record().id(), stream.record()));
@@ -395,6 +427,7 @@ public final class Restore {
                         Objects.requireNonNull(records.get(id)).settings()));
     }
 
+    /** Number of the streams of users, which excludes the journals and the shared queue. */
     static int withoutJournals(List<BackedUpStream> streams) {
         return (int) streams.stream()
                 .filter(stream -> !stream.record().id().name().isHidden())
@@ -408,6 +441,10 @@ public final class Restore {
                 store, written, stream -> archives.stream(stream.record()).verify(), end -> steps.incrementAndGet());
     }
 
+    /**
+     * Forgets each written stream that has changed in the store since the last run, or is gone from there. Its archive
+     * is closed, and {@link #removeUnwritten} then deletes its folder.
+     */
     private void forgetAllBut(Set<BackedUpStream> present) {
         for (BackedUpStream stream : written) {
             if (!present.contains(stream)) {
@@ -420,7 +457,10 @@ public final class Restore {
         written.retainAll(present);
     }
 
-    /** A stream's id. For the shared queue also the id of its index, which the queue's reader creates. */
+    /**
+     * The ids of the archives that belong to a stream. That is its own id. The shared queue also has an index, a second
+     * archive that isn't restored but built when the queue is read.
+     */
     private static Stream<StreamId> withIndex(BackedUpStream stream) {
         StreamId id = stream.record().id();
         return id.name().isShared()
@@ -428,7 +468,11 @@ public final class Restore {
                 : Stream.of(id);
     }
 
-    /** How far before a stream's end the events begin that a server needs for its start. */
+    /**
+     * The time before a stream's last event from which a starting server needs the events on its disk. With a window or
+     * several stripes, events arrive out of order, and the server needs the ordinals of the last window. Otherwise the
+     * result is 0, and the end of the last segment is enough.
+     */
     public static long neededMs(StreamSettings settings) {
         return settings.arrivesInOrder() ? 0 : settings.acceptanceWindowMs() + SLACK_MS;
     }
@@ -448,11 +492,17 @@ public final class Restore {
         }
     }
 
-    /** The streams to restore: for each name the newest generation that isn't deleted. */
+    /**
+     * The streams to restore: for each name the newest generation that isn't deleted. Writes nothing.
+     *
+     * @param present maps a stored record, which may be outdated, to the stream's current one
+     * @param neededMs how far before a stream's last event the restore begins; {@link Long#MAX_VALUE} for all events
+     */
     public List<BackedUpStream> streams(
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
-        // Sort the listing by the streams' folders. It is in name order, so the last record of a folder is the newest.
+        // Group segments, records and pruning markers by the stream that owns them. The listing is in name order, so
+        // the last record of a stream is its newest.
         Map<String, List<Part>> parts = new TreeMap<>();
         Map<String, ObjectStore.Stored> records = new HashMap<>();
         Map<String, Position> pruned = new HashMap<>();
@@ -485,9 +535,9 @@ public final class Restore {
                         SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog());
                 Position begin = pruned.getOrDefault(entry.getKey(), Position.ZERO);
                 if (record.id().name().isJournal() && !begin.isBefore(all.through())) {
-                    // Pruning never removes a journal's last segment, but here the marker covers all segments. A backup
-                    // was interrupted after it stored the marker, and before the segment that follows it. Use the
-                    // marker before, or the journal would be restored as empty.
+                    // Pruning never removes a journal's last segment, but here the marker covers all segments. This
+                    // happens if a backup was interrupted between two writes: it has stored the marker, but not the
+                    // journal's next segment. Use the previous marker, or the journal would be restored as empty.
                     begin = markBelow(listing, entry.getKey(), all.through());
                 }
                 // A full restore leaves out the leading segments that have only erased events.
@@ -509,8 +559,12 @@ public final class Restore {
     }
 
     /**
-     * The end of a backup's leading segments that have only erased events, and so count as pruned. The server removes
-     * such events, so the next segment may begin with a hole. That hole is no loss if it lies below the horizon too.
+     * The position up to which a full restore can skip segments, because they have only erased events;
+     * {@link Position#ZERO} if it can skip none.
+     *
+     * <p>A backup keeps such segments, but the server prunes erased history. So the next run of the backup may have
+     * missed events, and its first segment then begins after a hole. If the hole lies below the erasure horizon too,
+     * nothing is lost. Skipping the segments before the hole keeps the restore from reporting it.
      */
     private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
         Position horizon = record.erasure().through();
@@ -530,7 +584,10 @@ public final class Restore {
         return Position.ZERO;
     }
 
-    /** True if an event lies in the stream's last acceptance window, whose ordinals a start needs. */
+    /**
+     * True if an event lies in the stream's last acceptance window. Such an event is restored even if it is erased,
+     * because a starting server needs the ordinals of that window.
+     */
     private static boolean isInWindow(StreamRecord record, Position event, SegmentChain segments) {
         return record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long windowMs
                 && event.ms() > segments.through().ms() - windowMs;
@@ -564,8 +621,11 @@ public final class Restore {
     }
 
     /**
-     * Writes an archive from a position on. Begins earlier if the first segment is damaged: only an intact segment has
-     * the totals of the earlier events, and without these all older events would count as lost.
+     * Writes an archive with the events from {@code needed} on. Begins earlier if the first segment is damaged: only an
+     * intact segment has the totals of the earlier events, and without these all older events would count as lost.
+     *
+     * @param foldMs sets the archive's clock, which chooses the roll file
+     * @param taken gets the number of bytes after each write, for the progress
      */
     private Restored rebuild(
             Archive archives, BackedUpStream stream, Position needed, LongConsumer foldMs, IntConsumer taken)
@@ -593,7 +653,8 @@ public final class Restore {
     private Restored write(ArchiveRebuild archive, BackedUpStream stream, IntConsumer taken) throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
-            // Events before the first wanted segment aren't missing.
+            // "at" is the position at which the next segment must begin. Pruned segments aren't missing, and neither
+            // are the older ones that this restore skips.
             Position at = Position.max(stream.pruned(), stream.segments().skipped());
             for (Part next : stream.segments().parts()) {
                 if (next.range().after().isAfter(at)) {
@@ -614,6 +675,7 @@ public final class Restore {
         }
     }
 
+    /** A position as text for a message. */
     static String shown(StreamId stream, Position position) {
         return position.equals(Position.ZERO)
                 ? "the beginning"

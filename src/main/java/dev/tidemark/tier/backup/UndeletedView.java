@@ -33,15 +33,21 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * A read-only view of a backup in which some deleted streams exist again. The view hides their tombstones, and the
- * other generations of their names. So a restore or check treats them like any stream. Calls block.
+ * A read-only view of a backup in which some deleted streams exist again, for the option {@code --with-deleted}. A
+ * restore or check that reads this view treats them like any stream. Calls block.
+ *
+ * <p>A backup marks a stream as deleted by adding a tombstone as its newest record. The older records and the segments
+ * stay. To <i>revive</i> a stream, the view leaves that tombstone out of its listings. A server can have only one
+ * stream of a name, so the view also hides all other generations of that name. The stream's journals are revived in the
+ * same way.
  */
 public final class UndeletedView implements ObjectStore {
     private final ObjectStore backup;
     private final long nowMs;
     private final Consumer<String> notes;
 
-    // These are filled before the view is used.
+    // The three fields below are filled before the view is used. "hidden" has the names of the objects that listings
+    // leave out. "replaced" has the new content of the records whose lifetime is restarted, by object name.
     private final Set<String> hidden = new HashSet<>();
     private final Map<String, byte[]> replaced = new HashMap<>();
     private final Set<StreamName> revived = new LinkedHashSet<>();
@@ -165,7 +171,11 @@ public final class UndeletedView implements ObjectStore {
                         + ", is left out, because the deleted one takes its name";
     }
 
-    /** Shows the newest journal that was created while the stream existed, and hides the others. */
+    /**
+     * Shows the newest journal that was created while the stream existed, and hides the others.
+     *
+     * @param part the backup's top folder, or a member's folder
+     */
     private void bringJournal(ObjectStore part, StreamName name, long fromMs, long untilMs) throws IOException {
         List<BackupGeneration> all = BackupGeneration.of(part, name);
         List<BackupGeneration> own = all.stream()
@@ -224,9 +234,10 @@ public final class UndeletedView implements ObjectStore {
     // ---- collections
 
     /**
-     * Hides the checkpoints of collections that copy a revived stream. A checkpoint from after the deletion lacks that
-     * source, which would be copied again. Without checkpoints, a collection finds its positions in its copied events,
-     * if it still has them all.
+     * Hides the checkpoints of the collections that copy a revived stream. A checkpoint says how far each source stream
+     * is copied. One from after the deletion doesn't list the revived stream, so the collection would copy all its
+     * events a second time. Without checkpoints, the collection finds its positions in its own events. That works only
+     * if it still has them all. Otherwise the checkpoints stay, and the operator gets a note.
      */
     private void hideCheckpoints(ObjectStore part) throws IOException {
         Set<StreamName> collections =

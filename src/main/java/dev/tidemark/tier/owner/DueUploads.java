@@ -17,12 +17,16 @@ import java.util.TreeSet;
  */
 final class DueUploads {
     /**
-     * Time after a {@link #pause} in which no stream is uploaded for its age. The next owner of a shard would have to
-     * copy those streams again.
+     * Time after a {@link #pause} in which no stream is uploaded for its age. During a hand-over, the next owner
+     * restores the streams from the tier. It would have to restore each stream again that gets another segment.
      */
     private static final long PAUSE_NS = 3_000_000_000L;
 
-    /** A stream's entry in the queue of lagging streams. */
+    /**
+     * A stream's entry in the queue of lagging streams.
+     *
+     * @param sinceNs the time since when the tier lacks events of the stream
+     */
     record Waiting(long sinceNs, long number, StreamUpload stream) {}
 
     private final Clock clock;
@@ -68,6 +72,7 @@ final class DueUploads {
         }
     }
 
+    /** Called after everything was uploaded for a hand-over or a stop; see {@link #PAUSE_NS}. */
     void pause() {
         pausesUntilNs = clock.monotonicNs() + PAUSE_NS;
     }
@@ -75,7 +80,9 @@ final class DueUploads {
     /**
      * The streams to upload now, in the order in which they began to wait. Those that have failed go last.
      *
-     * @param visited only these can be due for another reason than their age
+     * @param visited the streams that have changed, or have work left. Only these can be due for another reason than
+     *     their age
+     * @param everything true to take all lagging streams, without any limit
      */
     List<StreamUpload> take(Collection<StreamUpload> visited, boolean everything) {
         long now = clock.monotonicNs();

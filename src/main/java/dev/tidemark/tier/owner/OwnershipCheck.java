@@ -19,8 +19,9 @@ import java.io.IOException;
  */
 final class OwnershipCheck {
     /**
-     * Time for which a check counts as recent. Longer than the pause between two rounds of uploads, and shorter than
-     * the distance that a successor keeps from this owner's ids.
+     * Time for which a check counts as recent. Longer than the pause between two rounds of uploads, so that the check
+     * after one round also serves as the check before the next. Shorter than the time that a successor leaves between
+     * this owner's ids and its own.
      */
     private static final long RECENT_NS = 2_000_000_000L;
 

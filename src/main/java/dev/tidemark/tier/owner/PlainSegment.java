@@ -19,14 +19,24 @@ import java.util.function.Supplier;
  * at a time.
  */
 final class PlainSegment implements Supplier<byte[]> {
+    /** Size of the runs of excerpts in which a segment is stored. {@link SegmentCodec} calls these blocks too. */
     private static final int BLOCK_BYTES = 256 << 10;
 
     private final SegmentCache cache;
     private final ObjectStore.Stored object;
+
+    /** The runs that were returned so far, for the table at the new segment's end. */
     private final List<SegmentCodec.Block> written = new ArrayList<>();
+
+    /** The remaining events of the original's present run. */
     private UnpackedParts parts = new UnpackedParts(new byte[0]);
+
+    /** Number of the original's next run. */
     private int next;
+
+    /** Number of bytes that were returned so far. */
     private long length;
+
     private boolean ended;
 
     PlainSegment(SegmentCache cache, ObjectStore.Stored object) {

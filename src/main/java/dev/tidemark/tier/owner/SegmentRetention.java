@@ -19,13 +19,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a stream's retention limits to its segments, by the same rule as on the local disk: the events of a roll file
- * are removed together, oldest first, and those of the newest file stay. No event is removed while the local disk has
- * it. The local files alone can't decide, because a server that has started from the tier has only the newest events.
- * One for each stream; one thread at a time.
+ * Decides which of a stream's segments its retention removes. One for each stream; one thread at a time.
  *
- * <p>A segment's <i>foot</i> is the table at its end, with the archive's totals. A stream's <i>cut</i> is a position up
- * to which others have decided that segments go, as the head of a spread stream or a compaction does.
+ * <p>The rule is that of the local disk, where retention removes whole roll files, oldest first, and keeps the newest
+ * file. So the segments are grouped by the roll file of their last event, and each group goes or stays as a whole. The
+ * tier can't just follow the local files, because a server that has started from the tier has only the newest events.
+ * But no event is removed from the tier while the local disk has it.
+ *
+ * <p>Segments also go if all their events are erased, or if they lie below the stream's <i>cut</i>. That position is
+ * decided elsewhere: by the head for the members of a spread stream, and by a compaction for the shared queue.
+ *
+ * <p>The caller asks {@link #expired}, which sends no request. For an adopted stream, the decision may need a segment's
+ * <i>foot</i>, the table at its end. The result is then {@link #UNDECIDED}, and the caller calls {@link #readFoot}, and
+ * asks again.
  */
 final class SegmentRetention {
     /** The result of {@link #expired} if {@link #readFoot} must come first. */
@@ -46,7 +52,7 @@ final class SegmentRetention {
     }
 
     /**
-     * Number of the oldest segments that are to be removed. Those that a start needs stay. Doesn't block.
+     * Number of the oldest segments that are to be removed, or {@link #UNDECIDED}. Doesn't block.
      *
      * @param localBegin everything up to here is gone from the local disk
      */
@@ -62,6 +68,8 @@ final class SegmentRetention {
         // Segments up to here may go. An ordinary stream keeps all that the local disk still has, and all that a
         // collection needs after its checkpoint.
         Position bound = isHidden ? stream.cut() : Position.min(localBegin, stream.prunable());
+        // A server that starts from the tier restores the events from this time on: those of the last acceptance
+        // window.
         long neededFromMs = segments.through().ms() - Restore.neededMs(stream.settings());
         // The oldest segments that may go at all: never the last one, nor one above the bound, nor one that a start
         // needs.

@@ -14,9 +14,12 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Reconciles the records of a shard's streams in Redis with those in the tier. Redis gets each change first, but may
- * come back from an older copy, and then lists deleted streams again. So each deleted stream leaves one of the {@link
- * Tombstones}. One thread.
+ * Decides at a take-over which record of each stream is the present one: that in Redis, or that in the tier. Redis gets
+ * each change first, so it is usually right. But Redis may have gone back to an older state, and then has outdated
+ * records, and lists deleted streams again. One thread.
+ *
+ * <p>The restore passes each record that it finds in the tier through {@link #present}. Afterwards {@link #rest}
+ * decides about the streams that only Redis lists, by the tier's {@link Tombstones}.
  */
 public final class ShardRecords {
     private final Map<StreamId, StreamRecord> known;

@@ -13,12 +13,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The progress of one stream's copy in the tier, and the steps that advance it. {@link TierUpload} owns this object,
- * and lends it to another thread for a step that blocks. Those steps throw unchecked exceptions if the stream was just
- * deleted, or if its files can't be read.
+ * The progress of one stream's <i>copy</i>, its segments in the tier, and the steps that advance the copy.
+ * {@link TierUpload} calls them in this order:
  *
- * <p>A <i>turn</i> is a run of a few segments of this stream, before other streams are uploaded. The <i>safe mark</i>
- * is the position up to which the stream is uploaded and confirmed.
+ * <ol>
+ *   <li>{@link #settle}, unless {@link #isSettled}. It does all work on the stream but the upload of events.
+ *   <li>{@link #updateLag} finds out if the tier lacks events. The stream then waits until it is due.
+ *   <li>{@link #storeSegment} stores the next segment. The caller then confirms the segment, by checking that this
+ *       server still owns the tier, and calls {@link #confirmed}.
+ * </ol>
+ *
+ * <p>The last step repeats until the copy has all events that were archived when the first segment began. These
+ * segments are the stream's <i>turn</i>. The caller may end a turn early, so that other streams needn't wait.
+ *
+ * <p>{@link TierUpload} owns this object, and lends it to another thread for a step that blocks. Those steps throw
+ * unchecked exceptions if the stream was just deleted, or if its files can't be read.
  */
 final class StreamUpload {
     private static final Logger LOG = LoggerFactory.getLogger(StreamUpload.class);
@@ -32,8 +41,11 @@ final class StreamUpload {
     private final boolean filesLeave;
 
     private final SegmentRetention retention;
+
+    /** Gets the bytes of the segments that the stream's retention has removed. */
     private final ObjLongConsumer<StreamId> pruned;
 
+    /** The stream's archive and settings, as the caller has last seen them. */
     Source source;
     /** True if the local archive was opened, so that its watermark is known. */
     boolean isOpened;
@@ -42,13 +54,18 @@ final class StreamUpload {
 
     /** The stream's entry among the {@link DueUploads}; null if it has none. */
     DueUploads.@Nullable Waiting waiting;
-    /** True if the last turn ended before everything was copied. */
+    /** True if the turn hasn't reached {@link #turnEnd} yet. If it is ended early, the stream is due again at once. */
     boolean hasMoreInTurn;
     /** Number of consecutive steps that have failed. Failing streams are uploaded last. */
     int failed;
-    /** True if the stored record may be older than the settings, because an earlier server had no time to store it. */
+    /**
+     * True if the tier's record is from an earlier server, and wasn't compared with the local one yet. It may be
+     * outdated, if that server had no time to store a change.
+     */
     boolean uncompared;
-    /** The segment of the last {@link #storeSegment}; null if there was none. */
+    /**
+     * The segment that {@link #storeSegment} has stored, until {@link #confirmed}; null if there was nothing to store.
+     */
     @Nullable
     Unconfirmed stored;
 
@@ -130,7 +147,7 @@ final class StreamUpload {
         }
     }
 
-    /** True if the next segment must not wait for its age. */
+    /** True if the stream is due at once, without waiting for {@code tier.max_lag}. */
     boolean isUrgent() {
         return hasMoreInTurn || newBytes() >= BYTES_DUE || source.awaited().isAfter(objects.through(id()));
     }
@@ -191,6 +208,7 @@ final class StreamUpload {
     /**
      * Stores the stream's next segment.
      *
+     * @param turnBegins true for the first segment of a turn. The record is then stored first, if it has changed
      * @param awaited true if a client waits for the segment
      */
     void storeSegment(boolean turnBegins, boolean awaited) throws IOException {

@@ -18,10 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The archive's copy in an object store. {@link #upload} keeps it up to date. Readers get events from it that the local disk doesn't have any
- * more.
- *
- * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed.
+ * The archive's copy in an object store, as its owner uses it. This class wires the parts. {@link #upload} keeps the
+ * copy up to date, and {@link #sweep} removes erased payloads from it. Through {@link #over}, readers get the events
+ * that the local disk doesn't have any more. All share the {@link TierIndex}, the list of each stream's segments in
+ * memory.
  */
 public final class Tier {
     /** Maximum number of bytes of packed blocks that are cached for readers. */
@@ -33,7 +33,10 @@ public final class Tier {
     private final TierObjects objects;
     private final SegmentCache cache;
     private final TierOwner owner;
-    /** True if readers see no watermark above the safe mark, because the next owner has only the tier. */
+    /**
+     * True in a cluster. Clients then see no watermark above the safe mark, because the shard's next owner restores its
+     * archives from the tier, and the watermark would go back.
+     */
     private final boolean showsOnlyCopied;
     /** Name of the marker file in the data directory which shows that only the tier has older events. */
     public static final String NEEDED = "needs-tier";
@@ -45,7 +48,7 @@ public final class Tier {
     /**
      * The rules for uploads.
      *
-     * @param maxLagMs greatest age of an archived event that the tier lacks
+     * @param maxLagMs time after which an archived event that the tier lacks makes its stream due for an upload
      * @param uploadsPerMinute limit of the uploads that are due only by {@code maxLagMs}
      * @param filesLeave true if old local files leave the disk once the tier has them
      */
@@ -109,8 +112,9 @@ public final class Tier {
     }
 
     /**
-     * The position up to which local files may be removed: the safe mark, once readers can find their events in the
-     * tier.
+     * The position up to which local files may be removed. That is the safe mark, with two exceptions in which no file
+     * may go. Readers can't use the tier before the uploader has read where the stream's copy begins. And if this
+     * server's claim has vanished from the store, its segments may have vanished too.
      */
     public Position readable(StreamId stream) {
         return index.of(stream).start() == null || owner.isClaimGone() ? Position.ZERO : safe(stream);

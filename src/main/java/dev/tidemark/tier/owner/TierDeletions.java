@@ -38,7 +38,7 @@ final class TierDeletions {
     private final Deque<Deletion> due = new ConcurrentLinkedDeque<>();
     /** Replaced segments and failed deletions, the first that becomes due at the head. */
     private final Queue<Later> later = new PriorityQueue<>((one, other) -> Long.signum(one.dueNs - other.dueNs));
-    /** Names whose last deletion has failed. */
+    /** Names whose last deletion has failed. Health shows a warning until this set is empty. */
     private final Set<String> stuck = new HashSet<>();
 
     private record Later(Deletion deletion, long dueNs) {}
@@ -59,6 +59,7 @@ final class TierDeletions {
         due.add(new Deletion(name, () -> {}));
     }
 
+    /** Queues a replaced segment for deletion after {@link #REPLACED_NS}. */
     void afterReaders(String name) {
         later.add(new Later(new Deletion(name, () -> {}), clock.monotonicNs() + REPLACED_NS));
     }

@@ -19,7 +19,8 @@ final class TierIndex {
     /**
      * The copy of one stream.
      *
-     * @param start the beginning of the first segment; null until it is needed
+     * @param start the position and the number of events before the first segment. Null until the uploader has read
+     *     that from the segment, which it does only if old local files are removed
      */
     record Copied(SegmentChain segments, CopiedPages.@Nullable Start start) {
         static final Copied NOTHING = new Copied(SegmentChain.EMPTY, null);

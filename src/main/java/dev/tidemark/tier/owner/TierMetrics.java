@@ -26,13 +26,20 @@ public final class TierMetrics {
     private final LongAdder segments = new LongAdder();
     private final LongAdder bytes = new LongAdder();
     private final LongAdder failures = new LongAdder();
+
+    /** The failure of the last round of uploads; empty if it has succeeded. */
     private volatile String trouble = "";
+
     private volatile String deletionTrouble = "";
+
+    /** True if due streams wait for the limit of uploads per minute. */
     private volatile boolean limited;
     /** Bytes of the uploads in progress. */
     private final AtomicLong sending = new AtomicLong();
 
+    /** Number of the streams with archived events that the tier lacks. */
     private volatile int streamsBehind;
+
     private volatile long behindSinceNs;
     /** Time of the last response while requests are pending; 0 if none are. */
     private volatile long askedNs;
@@ -81,7 +88,7 @@ public final class TierMetrics {
         sending.addAndGet(uploadBytes);
     }
 
-    /** Restarts the time in which the tier must respond, or ends it if no request is pending. */
+    /** Restarts the time in which the tier must respond. With false, stops that time, because no request is pending. */
     void setRequestPending(boolean something) {
         // The lowest bit keeps the time from being 0.
         askedNs = something ? clock.monotonicNs() | 1 : 0;

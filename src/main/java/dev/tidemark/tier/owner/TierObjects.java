@@ -46,32 +46,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores and removes the tier's objects for the server that owns it. Their names contain the epoch of the {@link
- * TierOwner}, so an old server that comes back overwrites nothing. A new segment counts only after a check of the
- * ownership ({@link OwnershipCheck}). No object is removed before its replacement is stored. Calls block. A stream's methods
- * run on one thread at a time, and all others on the uploading thread.
+ * Stores and removes the tier's objects for the server that owns the tier. {@link TierUpload} decides when.
  *
- * <p>The <i>index</i> ({@link TierIndex}) is this server's list of each stream's segments, in memory. The <i>safe
- * mark</i> is the position up to which a stream is uploaded and confirmed. A {@link Part} is one segment, and its
- * <i>foot</i> is the table at its end.
+ * <p>A stream's <i>copy</i> is the chain of its segments in the tier. The <i>index</i> ({@link TierIndex}) has all
+ * copies in memory, and is shared with readers. The usual steps are:
+ *
+ * <ol>
+ *   <li>{@link #load} claims the tier, lists it, and fills the index. This happens once.
+ *   <li>{@link #storeSegment} packs a stream's new events into a segment, and stores it. If the newest segment is
+ *       small, the new one includes its events, and replaces it. For example, the ids 100 to 180 replace 100 to 150.
+ *   <li>{@link #confirm} checks that no other server has claimed the tier meanwhile. Only then does the segment enter
+ *       the index. A replaced segment is deleted later.
+ *   <li>{@link #moveSafeMark} raises the stream's safe mark to the end of its copy.
+ *   <li>{@link #prune} removes the oldest segments, by the stream's retention.
+ * </ol>
+ *
+ * <p>Old archive files may leave the local disk, and readers then get those events from the copy. For that, readers
+ * need the copy's <i>start</i>: the position before its first event, and the number of earlier events. Reading the
+ * start takes requests, so {@link #learnStart} does it only for the streams that need it.
+ *
+ * <p>The names of objects contain the number of the owner's claim, so an old server that comes back overwrites nothing.
+ * No object is removed before its replacement is stored.
+ *
+ * <p>A {@link Part} is one segment. Its <i>foot</i> is the table at its end, with the archive's counts of events and
+ * losses. Its <i>checkpoint</i> is the state of the stream's producers, which is stored after its events.
+ *
+ * <p>Calls block. Methods for one stream may run in parallel for different streams. All other methods run on the
+ * uploading thread.
  */
 class TierObjects {
     private static final Logger LOG = LoggerFactory.getLogger(TierObjects.class);
     /** A newest segment below this size is rewritten together with the new events, so that there are few objects. */
     private static final long SMALL_BYTES = 2 << 20;
     /**
-     * The size that replaces {@link #SMALL_BYTES} while clients wait for uploads. These come many times a second, and
-     * each replaced segment stays for a while.
+     * The size that replaces {@link #SMALL_BYTES} while clients wait for uploads. Such uploads come many times a
+     * second. Each rewrite sends the whole segment again, and the replaced one stays in the store for minutes.
      */
     private static final long SMALL_AWAITED_BYTES = 32 << 10;
-    /** The size that replaces {@link #SMALL_BYTES} for the shared queue, which may be uploaded in each round. */
+    /** The size that replaces {@link #SMALL_BYTES} for the shared queue, which may be uploaded every second. */
     private static final long SMALL_QUEUE_BYTES = 128 << 10;
 
     private final ObjectStore store;
     private final TierIndex index;
     private final TierOwner owner;
     private final TierMetrics metrics;
-    /** The marker file that exists if the data directory lacks events that only the tier has. */
+    /**
+     * A marker file in the data directory. It is created once some of the server's events are only in the tier, and
+     * then makes a start without that tier fail.
+     */
     private final Path needed;
 
     private final IntSupplier youngFormat;
@@ -95,10 +117,12 @@ class TierObjects {
     private final Map<StreamObjects, Foot> feet = new ConcurrentHashMap<>();
 
     /**
-     * The facts that decide whether a segment is rewritten, cached so that an upload needn't read them.
+     * The facts that decide whether a stream's newest segment is rewritten, cached so that an upload needn't read them.
      *
+     * @param checkpointBytes stored size of the segment's checkpoint of producers
      * @param lost number of events that the archive had recorded as lost at the segment's end
-     * @param full true if the segment can't take more events. Its packed size doesn't show that
+     * @param full true if the segment can't take more events. Its stored size doesn't show that, because the limit
+     *     applies before compression
      */
     record Foot(Part part, long checkpointBytes, long lost, boolean full) {}
 
@@ -108,7 +132,10 @@ class TierObjects {
         private final StreamObjects objects;
 
         private final Foot foot;
-        /** True if the segments that it replaces have only expired events, which nobody reads, and which may be erased. */
+        /**
+         * True if this segment begins the copy anew, because all older events have expired. Nobody reads the old
+         * segments then, and they may have erased payloads, so they are deleted without the usual delay.
+         */
         private boolean replacesExpired;
 
         Unconfirmed(StreamObjects objects, Foot foot) {
@@ -145,7 +172,11 @@ class TierObjects {
 
     // ---- owner and index
 
-    /** Lists the tier and claims it, unless this data directory is outdated. Later calls do nothing. */
+    /**
+     * Claims the tier, lists it, and fills the index. Later calls do nothing.
+     *
+     * @throws IOException also if another server has used the tier since this data directory did
+     */
     void load() throws IOException {
         if (index.isLoaded()) {
             return;
@@ -199,7 +230,10 @@ class TierObjects {
     }
 
     /**
-     * Warns of the queues of other data directories, as after a restore. They may have the only copy of some streams.
+     * Warns if the tier has the shared queue of another data directory, as after a restore. That queue isn't deleted,
+     * because it may have the only copy of some young streams.
+     *
+     * @param own the id of this data directory's shared queue
      */
     void reportOtherQueues(StreamId own) {
         queues.stream()
@@ -244,9 +278,12 @@ class TierObjects {
     }
 
     /**
-     * Forgets damaged segments at the end of the copy. A start from the tier can't restore the events of such a
-     * segment, so the local archive ends before it. Redis may still have these events. If the segment counted, they
-     * would look uploaded, and be trimmed. Without it, they are folded and uploaded again first.
+     * Removes damaged segments from the end of the copy in the index. Called when this server first meets a stream.
+     *
+     * <p>Suppose that the last segment has the ids 100 to 200, and is damaged. A data directory that was filled from
+     * the tier then has an archive that ends at 100. Redis may still have the events up to 200. If the segment stayed
+     * in the index, these events would look uploaded, and be trimmed. Without it, they are folded and uploaded again
+     * first.
      */
     void forgetDamagedEnd(StreamId stream, ArchiveReader archive) throws IOException {
         SegmentChain segments = index.of(stream).segments();
@@ -261,7 +298,7 @@ class TierObjects {
         }
     }
 
-    /** The text of an archive's record. */
+    /** The text of the stream's record, the file {@code stream.json} in its archive's folder. */
     String recordOf(ArchiveReader archive) {
         try {
             return archive.copy(Position.ZERO).record();
@@ -270,7 +307,7 @@ class TierObjects {
         }
     }
 
-    /** Begins the removal of a deleted stream. */
+    /** Stores the tombstone of a deleted stream, and queues the stream's other objects for deletion. */
     void bury(StreamId stream) throws IOException {
         records.storeTombstone(stream, owner.isOfCluster() ? tombstones : null);
         index.forget(stream);
@@ -301,7 +338,12 @@ class TierObjects {
         }
     }
 
-    /** Chooses where the next segment begins, and stores that. The choice holds only while the local files begin after {@code begin}. */
+    /**
+     * Chooses where the next segment begins, and stores that segment. Returns null if there is nothing new, or if local
+     * files were removed meanwhile.
+     *
+     * @param begin the {@link #localBegin} on which the choice rests
+     */
     private @Nullable Unconfirmed storeNext(
             StreamId stream, StreamSettings settings, ArchiveReader archive, Position begin, boolean awaited)
             throws IOException {
@@ -346,15 +388,19 @@ class TierObjects {
         return storeFrom(objects, settings, archive, begin, segments, segments.through());
     }
 
-    /** True if two events may share a segment. A segment stays until its newest event is too old, and keeps all others that long. */
+    /**
+     * True if two events of a stream with daily files may share a segment. A segment is removed only when its newest
+     * event is too old, so its older events stay too long. With an age limit, both events must therefore lie in one
+     * period of a day at most.
+     */
     private static boolean expireTogether(Position one, Position other, StreamSettings settings) {
         return settings.archiveMaxAgeMs() == Units.NONE
                 || spanEnd(one, settings, FileBounds.DAILY).equals(spanEnd(other, settings, FileBounds.DAILY));
     }
 
     /**
-     * The end of the period whose events may share a segment. Segments end where long files do, so that both expire
-     * together.
+     * The end of an event's <i>span</i>, the period whose events may share a segment. A stream with long files uses the
+     * period of those files, so that a file and its segments expire together.
      */
     private static Position spanEnd(Position event, StreamSettings settings, FileBounds bounds) {
         if (bounds.allowsLongFiles()) {
@@ -437,7 +483,8 @@ class TierObjects {
         Path file = writer.scratch();
         try {
             ArchiveCopy copy = archive.copy(after);
-            // Make the copy watch for the last event that the tier has, for hasAllOfEarlier() below.
+            // If the new segment replaces an old one, it must have all events of the old one. Give the reader the old
+            // end, so that hasAllOfEarlier() can check that below.
             copy.setEarlierEnd(segments.through());
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             // Erased events are uploaded as blanks.
@@ -489,8 +536,9 @@ class TierObjects {
     }
 
     /**
-     * Makes stored segments count, if this server still owns the tier. Otherwise a successor may have listed the tier
-     * before they were there.
+     * Checks that this server still owns the tier, and then adds the stored segments to the index. If another server
+     * has claimed the tier, that server may have listed it before the segments arrived. The segments must not count
+     * then, or Redis would be trimmed of events that the new owner doesn't have.
      */
     void confirm(List<Unconfirmed> stored) throws IOException {
         if (!stored.isEmpty()) {
@@ -522,9 +570,11 @@ class TierObjects {
     // ---- the beginning
 
     /**
-     * True if readers need to know where the copy begins, because the local archive doesn't go back as far. Doesn't block.
+     * True if readers need the start of a stream's copy, and it isn't read yet. They need it if older events are gone
+     * from the local disk. Doesn't block.
      *
-     * @param filesLeave true if they will need it as soon as there are several local files
+     * @param filesLeave true if old local files will be removed. The start is then needed in advance, as soon as the
+     *     archive has more than one file
      */
     boolean lacksStart(StreamId stream, ArchiveReader archive, boolean filesLeave) {
         // The removed files of the shared queue are outdated, and nobody reads them.
@@ -540,10 +590,10 @@ class TierObjects {
     }
 
     /**
-     * Reads where the copy begins, if {@link #lacksStart}.
+     * Reads the start of a stream's copy, if {@link #lacksStart}.
      *
-     * @param filesLeave true if local files leave although their events stay
-     * @param filesExpire true if retention removes local files
+     * @param filesLeave true if old local files are removed to save disk space, and the tier keeps their events
+     * @param filesExpire true if old local files are removed for good, as by retention
      */
     void learnStart(StreamId stream, ArchiveReader archive, boolean filesLeave, boolean filesExpire)
             throws IOException {
@@ -600,7 +650,8 @@ class TierObjects {
             SegmentChain segments = index.of(objects).segments();
             SegmentChain left = segments.from(gone);
             bytes = segments.bytes() - left.bytes();
-            // Store the pruning marker before any deletion. Without it, missing segments would look like a loss.
+            // The pruning marker is an object whose name says up to where segments are removed on purpose. Store it
+            // before any deletion. Without it, the missing segments would look like a loss.
             String marker = objects.pruned(left.skipped());
             writer.putText(marker, "{}\n");
             index.put(objects, new Copied(left, start(left)));
@@ -621,8 +672,9 @@ class TierObjects {
     }
 
     /**
-     * Deletes all segments that end at or before {@code through}, including recently replaced ones. These may hold
-     * deleted streams too.
+     * Queues all segments that end at or before {@code through} for deletion at once. That includes replaced segments,
+     * which usually stay for minutes. They may have erased payloads, or in the shared queue the events of deleted
+     * streams.
      */
     private void deleteReplaced(StreamObjects objects, Position through) throws IOException {
         store.removeUnfinished(objects.folder());

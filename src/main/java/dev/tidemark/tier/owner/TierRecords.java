@@ -92,10 +92,12 @@ final class TierRecords {
     }
 
     /**
-     * Begins the removal of a deleted stream. Its record becomes a tombstone and is deleted last, so a start in between
-     * leaves the stream out.
+     * Begins the removal of a deleted stream. Its record is replaced with a tombstone, and its other objects are queued
+     * for deletion. The tombstone is deleted last, so a server that starts in between doesn't restore the stream's
+     * remains.
      *
-     * @param lasting gets a tombstone that stays longer; null on a single server
+     * @param lasting in a cluster, gets a second tombstone, which stays after all these objects are gone; null on a
+     *     single server
      */
     void storeTombstone(StreamId stream, @Nullable Tombstones lasting) throws IOException {
         if (beingRemoved.contains(stream)) {

@@ -20,8 +20,16 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Removes erased payloads from the tier. A segment's name shows for which erasures it has blanks. Calls block; on the
- * uploading thread.
+ * Removes erased payloads from the tier. Objects are never changed, so a segment must be replaced. Its name has the
+ * stamp of the newest erasure for which it has blanks. The caller takes three steps:
+ *
+ * <ol>
+ *   <li>{@link #unswept} finds the segments whose stamps are too old.
+ *   <li>{@link #replace} stores a copy of each, with blanks and a new stamp, and makes readers use that copy.
+ *   <li>{@link #deleteReplaced} deletes the originals.
+ * </ol>
+ *
+ * <p>Calls block; on the uploading thread.
  */
 public final class TierSweep {
     private static final long CACHE_BYTES = 4 << 20;
@@ -112,7 +120,10 @@ public final class TierSweep {
         }
     }
 
-    /** True if the tier has no segment of the shared queue up to an entry. */
+    /**
+     * True if the tier has no segment of the shared queue that ends at or before {@code cut}. The entries up to there
+     * are outdated, but may have erased payloads.
+     */
     public boolean isRidOf(StreamId queue, Position cut) throws IOException {
         return list(queue).stream().allMatch(part -> part.range().through().isAfter(cut));
     }

@@ -34,31 +34,44 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Copies folded events from the archives to the tier. Each periodic round ({@link #runRound}) checks the streams that
- * may have changed, and uploads the {@link DueUploads}. A stream's <i>turn</i> is a run of a few segments.
+ * Copies folded events from the archives to the tier. The work is done in <i>rounds</i>, about one a second
+ * ({@link #runRound}):
  *
- * <p>Streams are uploaded in parallel, one segment each, and one check of the ownership then confirms all these
- * segments. A stream that fails holds up no other, and is retried later. The remains of a failed upload do no harm,
- * because the next segment covers them.
+ * <ol>
+ *   <li>Get the streams that have changed since the last round, and maybe some others (a {@link Visit}). The first
+ *       round also claims and lists the tier.
+ *   <li><i>Settle</i> these streams. That is all work on a stream but its upload: open its archive, store its changed
+ *       record, remove expired segments, and read where its copy in the tier begins. Most streams are settled already,
+ *       and need no request.
+ *   <li>Compare each archive with its copy. If the copy lacks events, the stream is <i>behind</i>. {@link DueUploads}
+ *       chooses which of these streams are uploaded now.
+ *   <li>Store one segment of each chosen stream, in parallel. Then check once that this server still owns the tier.
+ *       That <i>confirms</i> all these segments, and raises the safe marks. Repeat for the streams that have more. A
+ *       stream's segments of one round are its <i>turn</i>, which has {@link #TURN_SEGMENTS} at most.
+ *   <li><i>Bury</i> the deleted streams, which means to store their tombstones in the tier.
+ *   <li>Delete needless objects for a short time.
+ * </ol>
+ *
+ * <p>A stream that fails holds up no other, and is retried later. The remains of a failed upload do no harm, because
+ * the next segment covers them. After a round with a failure, rounds pause for a time that doubles.
+ *
+ * <p>Between rounds, callers that can't wait use {@link #uploadNow}, {@link #copyQueue} and {@link #bury}.
  *
  * <p>Calls block. One thread owns everything here but the metrics. It lends the {@link StreamUpload} of a stream to one
  * other thread at a time.
- *
- * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed. To <i>bury</i> a deleted
- * stream is to store its tombstone in the tier.
  */
 public final class TierUpload {
     private static final Logger LOG = LoggerFactory.getLogger(TierUpload.class);
     /** Segments of one stream before others have their turn. */
     private static final int TURN_SEGMENTS = 8;
 
-    /** Bytes of local files from which a stream's upload counts as large. */
+    /** Bytes of new events from which a stream's upload counts as large. Fewer large uploads run at a time. */
     private static final long LARGE_BYTES = 1 << 20;
 
     /** Maximum number of small segments that wait for one check of the ownership. */
     private static final int CONFIRMED_MAX = 512;
 
-    /** Maximum number of records that are compared in one round. */
+    /** Maximum number of the {@link #uncompared} records that one round compares. */
     private static final int ROUND_RECORDS = 128;
 
     /** Number of failed streams after which a round gives up, because the store seems to be unreachable. */
@@ -75,10 +88,17 @@ public final class TierUpload {
 
     private final Clock clock;
     private final DueUploads due;
+
+    /** True if old local files are removed once the tier has them. */
     private final boolean filesLeave;
+
+    /** The state of each archive that is being copied. Idle and deleted streams are removed from here. */
     private final Map<StreamId, StreamUpload> streams = new HashMap<>();
 
-    /** Streams that the next round checks in any case, because they have work left or their last step has failed. */
+    /**
+     * The streams that the next round settles and compares. A visit adds the changed streams. A stream stays after its
+     * round if it has work left, or if its last step has failed.
+     */
     private final Set<StreamUpload> toRecheck = new LinkedHashSet<>();
 
     /**
@@ -87,13 +107,13 @@ public final class TierUpload {
      */
     private final Set<StreamUpload> uncompared = new LinkedHashSet<>();
 
-    /**
-     * Deleted streams that lack their tombstones. A round buries them, and then forgets them. Callers of {@link #bury}
-     * and {@link #remove} name their streams themselves.
-     */
+    /** The deleted streams that a visit has reported, until a round has buried them. */
     private final Set<StreamId> gone = new LinkedHashSet<>();
 
-    /** Deleted streams that have their tombstones, until {@link #remove} has reported that nothing else is left. */
+    /**
+     * The streams that callers of {@link #bury} or {@link #remove} have had buried, so that a repeated call doesn't
+     * bury them again. A stream stays until {@link #remove} has reported that nothing of it is left.
+     */
     private final Set<StreamId> buried = new HashSet<>();
 
     private final TierMetrics metrics;
@@ -106,18 +126,22 @@ public final class TierUpload {
     /** True once the folders of idle streams were compared with the tier. */
     private boolean knowsIdle;
 
+    /** Time before which no round runs, because the last one has failed. */
     private long retryAtNs;
+
+    /** The pause after the next failed round. */
     private long retryNs = RETRY_NS_MIN;
 
     /**
-     * A stream to copy.
+     * An archive to copy: a stream's folder, or the shared queue. This class calls both a stream.
      *
-     * @param archive returns its local archive; fails if the stream is gone
-     * @param revision of its record, which may change without its settings
-     * @param cut segments up to here are removed; see {@link dev.tidemark.stream.ArchiveCut}
-     * @param awaited events up to here are uploaded in the next round
+     * @param archive returns the local archive; fails if the stream is gone
+     * @param revision the revision of the stream's record. The record may change while the settings stay the same
+     * @param cut segments up to here may be removed, by another's decision. The head of a spread stream decides that
+     *     for its members, and a compaction for the shared queue. {@link Position#ZERO} for none
+     * @param awaited events up to here are uploaded in the next round, because other work waits for them
      * @param prunable no segment above this position is removed, because a collection still needs those events
-     * @param erased the erasure horizon
+     * @param erased the stream's horizon: all events up to here are erased
      */
     public record Source(
             StreamId id,
@@ -137,7 +161,7 @@ public final class TierUpload {
             this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX, Position.ZERO);
         }
 
-        /** A stream that applies its limits itself. */
+        /** A stream without a cut, whose segments are removed only by its own settings. */
         public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
             this(id, settings, archive, revision, Position.ZERO);
         }
@@ -153,8 +177,8 @@ public final class TierUpload {
         }
 
         /**
-         * The idle streams that need a check, as when the tier lacks their folders. Called once, when the tier is
-         * listed.
+         * Wakes the idle streams that have work for the uploader, and returns them. The tier may lack their folders,
+         * for example. Called once, after the tier was listed.
          */
         default Collection<Source> lacking() {
             return List.of();
@@ -165,7 +189,10 @@ public final class TierUpload {
             return List.of();
         }
 
-        /** Called before the tier is claimed. Fails if uploads would mix two histories. */
+        /**
+         * Called before the tier is claimed. Fails if the data directory is an older copy of the one that has filled
+         * the tier. Its uploads would mix two histories.
+         */
         default void checkHistory() throws IOException {}
 
         /** Makes sure that the shared queue records a deletion. Otherwise its copy would bring the stream back. */
@@ -188,10 +215,13 @@ public final class TierUpload {
     }
 
     /**
-     * The streams of one round.
+     * The streams that one round looks at.
      *
-     * @param idle streams whose folders the tier has, and that don't change until a later visit has them
-     * @param isAll true if each stream that isn't among the present ones was deleted too
+     * @param present the streams that exist, and may have changed
+     * @param deleted the streams that were deleted since the last visit
+     * @param idle the streams that have become idle. The tier has their folders, and they don't change until a later
+     *     visit has them as present
+     * @param isAll true if {@code present} has all streams, so that any other stream counts as deleted
      */
     public record Visit(
             Collection<Source> present, Collection<StreamId> deleted, Collection<StreamId> idle, boolean isAll) {}
@@ -244,7 +274,10 @@ public final class TierUpload {
         due.pause();
     }
 
-    /** Deletes the rest of deleted streams, before a single server stops. There may be no next start on this disk. */
+    /**
+     * Deletes all remaining objects of deleted streams, before the server stops. There may be no next start on this
+     * disk that could do it.
+     */
     public void finishDeleting() throws IOException {
         boolean more = metrics.isReached();
         while (more && !stopped && objects.records.areBeingRemoved()) {
@@ -261,6 +294,7 @@ public final class TierUpload {
             load();
             List<StreamUpload> behind = new ArrayList<>(checkSources(urgent));
             storeRecords(behind);
+            // A time of 0 means that the stream isn't behind: the tier has all its events.
             behind.removeIf(stream -> stream.behindSinceNs == 0);
             if (!behind.isEmpty()) {
                 objects.check.now();
@@ -381,10 +415,12 @@ public final class TierUpload {
             gone.clear();
             // Nobody will call remove() for these streams, so don't remember them as buried.
             deleted.forEach(buried::remove);
-            // Keep only the streams that have failed, have work left, or must be uploaded in the next round.
+            // Keep only the streams that have failed, aren't settled, or are behind and can't wait. Any other stream
+            // that is behind stays in "due", which returns it when it has waited long enough.
             toRecheck.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
-            // The first round with streams skips these two background jobs, because clients wait for that round.
+            // Skip these two background jobs in the first round that has streams. That round is part of the server's
+            // start, for which clients wait.
             if (!first && !stopped) {
                 compareRecords();
                 var unusedMore = objects.deletions.turn();
@@ -405,7 +441,10 @@ public final class TierUpload {
         }
     }
 
-    /** Runs a step for each stream, in parallel. Returns the streams whose step has succeeded. */
+    /**
+     * Runs a step for each stream, in parallel. Returns the streams whose step has succeeded. A failure of the store
+     * isn't thrown, but added to {@link #failures}.
+     */
     private List<StreamUpload> each(List<StreamUpload> some, Step step) throws IOException {
         List<StreamUpload> good = new ArrayList<>();
         ParallelRequests.run(
@@ -458,11 +497,7 @@ public final class TierUpload {
         return stream;
     }
 
-    /**
-     * Brings the state of these streams up to date, and returns the same list. A stream is <i>settled</i> if its
-     * archive is open, its record stored, nothing is to be pruned, and the start of its copy is known if needed. Such a
-     * stream needs no request. All others are settled first, in parallel.
-     */
+    /** Settles these streams, and compares each with its copy. Returns the same list. */
     private List<StreamUpload> checkUploads(List<StreamUpload> all) throws IOException {
         List<StreamUpload> unsettled = new ArrayList<>();
         for (StreamUpload stream : all) {
@@ -472,8 +507,8 @@ public final class TierUpload {
                 unsettled.add(stream);
             }
         }
-        // Check the ownership before anything is written. That is skipped if all these streams are only being met for
-        // the first time, and the tier has their records, as after a start.
+        // Check the ownership before anything is written. Right after a start, the check is skipped: the streams are
+        // unsettled only because their archives aren't open yet, and the tier has their records already.
         if (unsettled.stream().anyMatch(stream -> stream.isOpened || !objects.records.has(stream.id()))) {
             objects.check.now();
         }
@@ -490,7 +525,7 @@ public final class TierUpload {
         return all;
     }
 
-    /** Updates how far a stream's copy reaches, for readers and trims. */
+    /** Finds out if a stream is behind, and updates its safe mark and its entry in {@link #due}. Sends no request. */
     private void compare(StreamUpload stream) {
         boolean hasMoved = stream.updateLag(clock.monotonicNs());
         due.update(stream);
@@ -503,6 +538,7 @@ public final class TierUpload {
         storeRecords(uncompared.stream().limit(ROUND_RECORDS).toList());
     }
 
+    /** Compares the records of those streams that are {@link #uncompared}, and stores each record that differs. */
     private void storeRecords(List<StreamUpload> some) throws IOException {
         var unused = each(some.stream().filter(stream -> stream.uncompared).toList(), StreamUpload::storeRecord);
         some.stream().filter(stream -> !stream.uncompared).forEach(uncompared::remove);
@@ -510,7 +546,12 @@ public final class TierUpload {
 
     // ---- uploads
 
-    /** Uploads a turn of each stream. Small streams go first, so that their safe marks don't wait for large uploads. */
+    /**
+     * Uploads a turn of each stream. Small streams go first, so that their safe marks don't wait for large uploads.
+     *
+     * @param everything true to lift the limit of {@link #TURN_SEGMENTS}
+     * @param awaited true if a client waits for the upload
+     */
     private void upload(List<StreamUpload> some, boolean everything, boolean awaited) throws IOException {
         Map<Boolean, List<StreamUpload>> bySize =
                 some.stream().collect(Collectors.partitioningBy(stream -> stream.newBytes() >= LARGE_BYTES));
@@ -573,8 +614,8 @@ public final class TierUpload {
     }
 
     /**
-     * Forgets an idle stream. If its folder is pruned, readers must know where its copy begins, so the stream is woken
-     * until that has been read.
+     * Forgets a stream that has become idle. If old files were removed from its folder, readers need to know where its
+     * copy in the tier begins. If that isn't read yet, the stream is woken again, and settled in this round.
      */
     private void forgetIdle(StreamId id) {
         StreamUpload stream = streams.get(id);
@@ -595,8 +636,10 @@ public final class TierUpload {
     }
 
     /**
-     * Stores the tombstones of deleted streams. The shared queue is uploaded first, because its older entries may have
-     * these streams. Later rounds delete their objects.
+     * Stores the tombstones of deleted streams. Later rounds delete their other objects.
+     *
+     * <p>A young stream also has entries in the tier's shared queue, from which a restore would bring it back. So the
+     * deletion is first recorded in the shared queue, and the queue is uploaded.
      */
     public void bury(Collection<StreamId> deleted) throws IOException {
         List<StreamId> fresh = deleted.stream()

@@ -31,12 +31,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream's archive together with its copy in the tier. Events come from the local files, and older ones from the
- * tier, if that has them. So readers don't notice that a file leaves the disk, even while they read it. While the
- * tier's content is unknown, reads of older events fail, so that they aren't wrongly reported as removed.
+ * One stream's archive together with its <i>copy</i>, the chain of its segments in the tier. Events come from the local
+ * files, and older ones from the copy. So readers don't notice that a file leaves the disk, even while they read it.
  *
- * <p>The <i>index</i> is this server's list of each stream's segments, in memory. The <i>copy</i> is the sequence of
- * these segments.
+ * <pre>
+ *             copy's start       local begin       copy's end      W
+ *   expired        |------------ segments --------------|
+ *                                     |-------- local files -------|
+ *                  | read from tier   | read from disk             |
+ * </pre>
+ *
+ * <p>The <i>local begin</i> ({@code begin} in the code) is the position up to which events are gone from the disk. A
+ * page comes from one side of that position, never from both. There are three special cases:
+ *
+ * <ul>
+ *   <li>No file is gone, or the copy has no older events. The local archive then serves everything.
+ *   <li>Files are gone, and the uploader hasn't listed the tier yet, or hasn't read the copy's start. Reads of older
+ *       events then fail, so that these events aren't wrongly reported as removed.
+ *   <li>The copy ends before the local begin, because files were lost before their upload. The range between the two is
+ *       a gap.
+ * </ul>
+ *
+ * <p>The <i>index</i> has the copies of all streams in memory. The uploading thread changes it at any time.
  */
 final class TieredArchive implements ArchiveReader {
     private final ArchiveReader local;
@@ -90,11 +106,11 @@ final class TieredArchive implements ArchiveReader {
     }
 
     /**
-     * The events from before the local files, from a single read of the index, because the uploading thread may change
-     * it.
+     * The tier's state for the events before the local begin. Both components come from a single read of the index, so
+     * they fit together.
      *
      * @param isUnknown true if events are gone from the local disk, and it isn't known yet whether the tier has them
-     * @param copied the copy, if such events are read there
+     * @param copied the copy; null if it doesn't serve any such events
      */
     private record Older(boolean isUnknown, @Nullable Copied copied) {
         CopiedPages.@Nullable Start start() {
@@ -113,7 +129,10 @@ final class TieredArchive implements ArchiveReader {
                 continues ? copied : null);
     }
 
-    /** True if the copy has events from before the local files, and only lost files lie between the two. */
+    /**
+     * True if the copy can serve the events before the local files. It must begin before them. And retention must not
+     * have pruned events beyond the copy's end, because all the copy's events have then expired too.
+     */
     private boolean continues(Copied copied, Position localBegin) {
         return !copied.segments().isEmpty()
                 && copied.segments().first().range().after().isBefore(localBegin)
@@ -189,6 +208,7 @@ final class TieredArchive implements ArchiveReader {
         return Math.max(0, all - before - count.missing());
     }
 
+    /** Number of a stripe's events that were ever archived, including those whose files are gone. */
     private static long archived(StripeCount count) {
         return count.uncounted() + count.events();
     }
@@ -257,6 +277,7 @@ final class TieredArchive implements ArchiveReader {
         return older.copied() == null ? null : older.copied().segments();
     }
 
+    /** A reader of the {@link #segments}; null if the local archive must serve the read. */
     private @Nullable CopiedPages copied(Position localBegin) {
         SegmentChain segments = segments(localBegin);
         return segments == null
@@ -280,8 +301,11 @@ final class TieredArchive implements ArchiveReader {
     }
 
     /**
-     * Reads from disk or tier, whichever has the events. If local files have left meanwhile, the page may lack their
-     * events, and is read again. The same applies if retention or a sweep has removed a segment during the read.
+     * Runs a read, and repeats it if its source has changed meanwhile. That happens in two cases. Local files have
+     * left, so that the page may lack their events. Or the read has failed, because retention or a sweep has removed a
+     * segment.
+     *
+     * @param from the read, which gets the local begin
      */
     private <T> T read(Function<Position, T> from) {
         local.open();
@@ -292,6 +316,8 @@ final class TieredArchive implements ArchiveReader {
             } catch (ArchiveException e) {
                 // Retry only if the index shows a cause: pruning moves skipped(), and a sweep changes the stamps.
                 SegmentChain now = index.of(stream).segments();
+                // Retry only if the index shows a cause. Pruning raises skipped(), the position up to which segments
+                // were removed. A sweep changes the stamps.
                 if (before.skipped().equals(now.skipped()) && stamps(before) == stamps(now)) {
                     throw e;
                 }
@@ -376,7 +402,10 @@ final class TieredArchive implements ArchiveReader {
         return older.isUnknown() || (older.start() != null && !from.isAfter(localBegin));
     }
 
-    /** A number that changes when a sweep replaces a segment, because the new one's name has a later stamp. */
+    /**
+     * A number that changes when a sweep replaces a segment. A segment's name has the stamp of the newest erasure for
+     * which it has blanks, so the replacement has a higher stamp.
+     */
     private static long stamps(SegmentChain segments) {
         return segments.parts().stream().mapToLong(part -> part.range().stamp()).sum();
     }
@@ -408,7 +437,10 @@ final class TieredArchive implements ArchiveReader {
         });
     }
 
-    /** The block of the copy that has the first event above a position; null if that is damaged. */
+    /**
+     * The excerpts around the first event above a position: one of the runs in which a segment stores them. Null if
+     * that run is damaged.
+     */
     private byte @Nullable [] blockAfter(Position after) {
         SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
         CopiedBlocks.Address address = blocks.addressAfter(after);
@@ -421,6 +453,7 @@ final class TieredArchive implements ArchiveReader {
         if (part == null) {
             return null;
         }
+        // The segment has no erased events, or has blanks for them already. Return it as it is stored.
         if (part.range().blanked(erasure).equals(part.range())) {
             return cache.pieces(part.object());
         }
@@ -460,6 +493,7 @@ final class TieredArchive implements ArchiveReader {
         return part == null ? null : new PlainSegment(cache, part.object());
     }
 
+    /** The segment with the first event above a position; null if that event must come from the local files. */
     private SegmentChain.@Nullable Part segmentAfter(Position after) {
         Position begin = localBegin();
         SegmentChain segments = after.isBefore(begin) ? segments(begin) : null;

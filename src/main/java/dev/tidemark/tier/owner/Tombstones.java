@@ -12,13 +12,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The objects by which a shard's deletions outlast a Redis that comes back older:
+ * Objects in the tier that record the deletions of a cluster's streams. After a failover, Redis may be back at an older
+ * state, and list a deleted stream again. The stream's other objects are gone by then, so the next owner would take it
+ * for a new stream that wasn't uploaded yet. Its tombstone here shows that it is deleted:
  *
  * <pre>
  * deleted/&lt;stream&gt;/&lt;generation&gt;/tombstone-&lt;time of the deletion, Unix ms&gt;
  * </pre>
  *
- * A start looks up single streams, so many tombstones don't slow it down. Calls block; one thread, but for {@link #add}.
+ * <p>A start looks up single streams, so many tombstones don't slow it down. Calls block; one thread, except for
+ * {@link #add}.
  *
  * <p>A <i>sweep</i> is here the removal of old tombstones, and has nothing to do with erasures.
  */
@@ -75,8 +78,9 @@ public final class Tombstones {
     }
 
     /**
-     * Queues old tombstones for deletion, four times within {@code keptMs}. Those of older releases have no time, and
-     * get the present one.
+     * Queues the tombstones that are older than {@code keptMs} for deletion. Does nothing until a quarter of that time
+     * has passed since the last sweep, or while the clock can't be trusted. A tombstone of an older release has no
+     * time, and gets the present one.
      */
     void sweepIfDue(long keptMs) throws IOException {
         long pauseMs = hasSwept ? keptMs / 4 : Math.min(keptMs / 4, FIRST_SWEEP_MS);

@@ -17,9 +17,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the shared queue in the tier. It has its own listing, because a start needs the queue before the server claims the tier. */
+/**
+ * Reads the tier's copy of the shared queue, to compare the local queue with it, or to replace damaged local entries.
+ * It lists the queue's segments itself, and doesn't use the uploader's list, because a start needs the queue before the
+ * server has claimed the tier. Calls block.
+ */
 public final class UploadedQueue implements QueueCopy {
-    /** Time for which a listing is reused. One damaged block may concern thousands of streams. */
+    /**
+     * Time for which a listing is reused. One damaged place in the local queue may concern thousands of streams, and
+     * each of them then reads here.
+     */
     private static final long LISTED_NS = 1_000_000_000L;
 
     private static final long CACHE_BYTES = 2 << 20;

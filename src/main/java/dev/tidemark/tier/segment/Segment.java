@@ -158,7 +158,10 @@ public final class Segment {
         return block;
     }
 
-    /** Size of the checkpoint of producers at the end, packed; 0 if there is none. That block has no event. */
+    /**
+     * Stored size of the last block if that is a checkpoint, which has the state of the stream's producers and no
+     * event; otherwise 0.
+     */
     public long checkpointBytes() {
         int end = blocks() - 1;
         // A last block without events has the same last key as the block before it.

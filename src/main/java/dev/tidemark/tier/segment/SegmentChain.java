@@ -18,14 +18,25 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * The segments that make up a stream's copy, in rising order, chosen from all that a store has. Stored segments may
- * overlap: a longer one replaces a shorter one, and an old owner may have stored more after a take-over. The highest
- * epoch wins from its first segment on, and within an epoch the longest segment. If a part doesn't begin where the one
- * before ends, events are missing. Immutable.
+ * The segments that make up a stream's copy, in rising order, chosen from all that a store has. Immutable.
  *
- * <p>A <i>part</i> is one segment. Its <i>epoch</i> is the number of the tier's owner that has stored it.
+ * <p>A <i>part</i> is one segment. Its name has its range of ids, and its <i>epoch</i>: the number of the tier's owner
+ * that has stored it. Usually each part begins where the one before ends. If it begins later, events are missing.
  *
- * @param skipped end of the parts that were left out at the beginning; {@link Position#ZERO} if none were
+ * <p>Stored segments may overlap. An owner replaces a short segment with a longer one, and deletes the short one later.
+ * And an old owner's upload may arrive after a take-over. So at each position the highest epoch wins, and within an
+ * epoch the longest segment:
+ *
+ * <pre>
+ * epoch 1:    0 to 100    used
+ * epoch 1:  100 to 150    replaced by the next one
+ * epoch 1:  100 to 200    used
+ * epoch 1:  200 to 320    has arrived after the take-over, and loses to the next one
+ * epoch 2:  200 to 350    used
+ * </pre>
+ *
+ * @param skipped the position up to which segments were left out at the beginning, because they are pruned or not
+ *     needed; {@link Position#ZERO} if none were
  */
 public record SegmentChain(List<Part> parts, Position skipped) {
     public static final SegmentChain EMPTY = new SegmentChain(List.of(), Position.ZERO);
@@ -40,9 +51,12 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     /**
      * Chooses the chain from all stored segments of a stream.
      *
-     * @param sameLiveLog true if all owners had the same live log. An older epoch then counts where newer ones have
-     *     nothing, because an owner may have trimmed by that segment before a shorter one arrived. Single servers may
-     *     have different events, which must not be mixed.
+     * <p>Suppose that epoch 1 has stored 100 to 200, and epoch 2 only 100 to 150. The owners of a cluster's shard fold
+     * the same events from the same Redis, so the chain continues with epoch 1 up to 200. It must: an owner may have
+     * trimmed Redis up to 200 before the shorter segment arrived. Two single servers may have different events, which
+     * must not be mixed. So their chain ends at 150.
+     *
+     * @param sameLiveLog true if all owners had the same live log, as in a cluster
      */
     public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
         // Of several copies of a segment, use the one with blanks for the newest erasure.
@@ -78,8 +92,8 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     }
 
     /**
-     * True if a later owner continued from the middle of a segment, which must have arrived after that owner's listing.
-     * After a loss, such a segment has other events under that owner's ordinals.
+     * True if a later owner has begun a segment in the middle of this one. That owner can't have seen this segment in
+     * its listing. If Redis had lost the segment's events, that owner has given their ordinals to other events.
      *
      * @param begins the highest epoch that begins a segment at each position
      */
@@ -125,8 +139,9 @@ public record SegmentChain(List<Part> parts, Position skipped) {
     }
 
     /**
-     * The chain of a shared queue. Each owner writes other entries there, so only the segments count from which the
-     * newest owner continued.
+     * The chain of a shared queue. Positions there are the numbers of entries, and two owners give the same numbers to
+     * different entries. So an old owner's segment can never extend a newer owner's. Only those segments count from
+     * which the newest owner has continued.
      */
     private static SegmentChain ofNewestOwner(Collection<Part> all) {
         Comparator<Part> byEpoch = Comparator.comparing(part -> part.range.epoch());
@@ -218,7 +233,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                         parts.get(part - 1).range.through());
     }
 
-    /** The last segment, and those before it with events from a position on. */
+    /** The end of the chain: the segments with events from {@code needed} on, and always the last one. */
     public SegmentChain newest(Position needed) {
         int from = Math.max(0, parts.size() - 1);
         while (from > 0 && !parts.get(from).range.after().isBefore(needed)) {
@@ -233,7 +248,7 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                 parts.stream().map(part -> part.equals(old) ? same : part).toList(), skipped);
     }
 
-    /** The chain with one more segment, which may replace the last one. */
+    /** The chain with one more segment at its end. It replaces all parts that begin where it does, or later. */
     public SegmentChain with(Part part) {
         List<Part> next = new ArrayList<>(parts);
         next.removeIf(old -> !old.range.after().isBefore(part.range.after()));

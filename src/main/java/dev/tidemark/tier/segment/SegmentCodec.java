@@ -19,7 +19,7 @@ import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
 /**
- * The format of a segment: a run of an archive's excerpts, packed. Numbers are little-endian.
+ * The format of a segment, which holds consecutive excerpts of an archive. Numbers are little-endian.
  *
  * <pre>
  *   0          8        16        20
@@ -27,6 +27,7 @@ import java.util.zip.Inflater;
  *  | TIDESEG1 | epoch  | CRC32C  | block  | block  | ... | foot | foot length | CRC32C  | TIDESEG1 |
  *  |          |  i64   | of 0-15 |        |        |     |      |     i32     |         |          |
  *  +----------+--------+---------+--------+--------+-----+------+-------------+---------+----------+
+ *  |            head             |                              |               tail               |
  *
  *  block
  *  +--------+--------+--------------+----------------+--------+
@@ -36,12 +37,19 @@ import java.util.zip.Inflater;
  *  +--------+--------+--------------+----------------+--------+
  * </pre>
  *
- * Blocks hold whole excerpts, as {@code ExcerptCodec} writes them: first a waypoint, last a checkpoint of the producers if there are any.
- * The foot is a deflated JSON object, and its CRC covers the length, too:
+ * <p>The epoch is the number of the tier's owner that wrote the segment. <i>Packed</i> means as stored, usually
+ * deflated. A reader begins with the tail, which has the foot's length.
+ *
+ * <p>A <i>block</i> is here a part of a segment that can be read and checked alone. It isn't the glossary's block of
+ * compressed events, but its excerpts may be such blocks. Blocks hold whole excerpts, as {@code ExcerptCodec} writes
+ * them: first a waypoint, last a checkpoint of the producers if there are any.
+ *
+ * <p>The <i>foot</i> is a deflated JSON object, and its CRC covers its length too. It lists the {@link Block}s. Its
+ * {@code end} has the archive's totals after the last event, in the form that {@code CleanClose} uses on disk.
  *
  * <pre>
- * {"blocks":[{"first":"1764440000123-0","last":"1764440000999-7","count":812,"at":20}, …],   keys, number of excerpts, offset
- *  "end":{"last":…,"events":…,"ordinals":…,"counts":…,"producers_from":…, …}}                 totals at the end, as in {@code clean-close}
+ * {"blocks":[{"first":"1764440000123-0","last":"1764440000999-7","count":812,"at":20}, …],
+ *  "end":{"last":…,"events":…,"ordinals":…,"counts":…,"producers_from":…, …}}
  * </pre>
  */
 public final class SegmentCodec {
@@ -203,8 +211,9 @@ public final class SegmentCodec {
     }
 
     /**
-     * Number of bytes of the foot and the trailer after it, according to the last {@link #TAIL_BYTES} bytes of a
-     * segment.
+     * Number of bytes of the foot and the tail together.
+     *
+     * @param tail the end of a segment, at least {@link #TAIL_BYTES} long
      */
     static long footBytes(byte[] tail) throws IOException {
         int length = buffer(tail).getInt(tail.length - TAIL_BYTES);

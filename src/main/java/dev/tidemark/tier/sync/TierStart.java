@@ -32,7 +32,21 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The steps of a start that use the tier before the shard is built. They block, so they run {@link #onWorker}. */
+/**
+ * The steps of a start that use the tier before the shard is built. They block, so they run {@link #onWorker}. A single
+ * server takes one of three paths:
+ *
+ * <ul>
+ *   <li>A new data directory is filled from the tier ({@link #fill}). The tier must be reachable for that.
+ *   <li>A used data directory is compared with the tier, because its uploads must continue the tier's history. The
+ *       start is refused if another server has owned the tier since ({@link #unlessOutdated}), or if the directory was
+ *       replaced by an older copy of itself ({@link #unlessOlder}).
+ *   <li>Without a tier, the directory must not depend on one that it had ({@link #withoutTier}).
+ * </ul>
+ *
+ * <p>A server that stops with everything uploaded leaves a <i>marker</i> in the tier ({@link StopMark}). The marker
+ * shows that no event is missing, and has that server's id reservation.
+ */
 public final class TierStart {
     private static final Logger LOG = LoggerFactory.getLogger(TierStart.class);
 
@@ -58,7 +72,7 @@ public final class TierStart {
     /** Runs a step in a pool of its own, so that it needn't wait for restores. */
     public static <T> Future<T> onWorker(Vertx vertx, String poolName, Callable<T> step) {
         WorkerExecutor pool = pool(vertx, poolName, WORKERS);
-        // Vert.x interrupts the threads of a pool that nobody refers to.
+        // Refer to the pool until the step has ended. Vert.x interrupts the threads of a pool that nobody refers to.
         return Workers.of(pool).call(step).eventually(pool::close);
     }
 
@@ -163,10 +177,11 @@ public final class TierStart {
     }
 
     /**
-     * Refuses an older copy of the data directory that has filled the tier, because it would assign the same numbers to
-     * other events. If the tier is unreachable, the start continues.
+     * Refuses a data directory that is an older copy of the one that has filled the tier, as after a disk was restored
+     * from a snapshot. The server would assign ordinals that the tier has already for other events. If the tier is
+     * unreachable, the start continues.
      *
-     * @param archived the newest event of the folders
+     * @param archived the newest event in the archives of this directory's streams, without the shared queue
      */
     public static DataDirectory unlessOlder(
             ObjectStore store, DataDirectory data, SharedQueue queue, Position archived) {
@@ -177,7 +192,8 @@ public final class TierStart {
             boolean isOlder = !queue.inTier().continuesCopy();
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.listNewestClaim();
-            // listNewestClaim() has listed the claims, from which the marker is read.
+            // listNewestClaim() has listed the claims, from which the marker is read. Nothing was restored that could
+            // be compared with the marker, so accept any.
             StopMark mark = owner.newestMark(any -> true);
             // The second sign: this directory's id has uploaded an event that it lacks now, and whose id is at or above
             // its reservation's limit. This copy of the directory can't have assigned such an id.
@@ -199,6 +215,7 @@ public final class TierStart {
         return data;
     }
 
+    /** Creates a restore that logs its progress, and any damage that it finds. */
     public static Restore restore(StoreUrl url, ObjectStore store, Clock clock) {
         return new Restore(
                 store,
@@ -211,7 +228,12 @@ public final class TierStart {
                 state -> LOG.info("{}: {}", url, state));
     }
 
-    /** Adopted streams get all events, because their past can become a stream of another name. The shared queue has whole streams in any of its events. */
+    /**
+     * How far before a stream's last event a restore for a start begins; {@link Long#MAX_VALUE} for all events.
+     *
+     * <p>Two kinds of archives need all events. If an adopted stream's Redis key is recreated, its old events become a
+     * stream of another name. And any entry of the shared queue may be the only one with some young stream's events.
+     */
     public static long neededMs(StreamRecord record, StreamSettings defaults) {
         if (record.id().generation().isAdopted() || record.id().name().isShared()) {
             return Long.MAX_VALUE;

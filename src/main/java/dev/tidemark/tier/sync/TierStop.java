@@ -21,8 +21,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The tier's part in the stop of a server: uploads the rest, logs the streams that are left, and stores a {@link
- * StopMark} if there are none.
+ * The tier's part in the stop of a shard. It has two steps:
+ *
+ * <ol>
+ *   <li>{@link #copyRest} uploads all that the tier lacks, within a time limit, and logs the streams that are left.
+ *   <li>{@code leaveMark} stores the <i>marker</i> of a clean stop ({@link StopMark}), if the tier has every
+ *       acknowledged event. A server that starts from a tier without that marker must report a possible loss.
+ * </ol>
+ *
+ * <p>A cluster's owner also stores the marker after a <i>rescue</i>. Redis has then gone back to an older state, and
+ * has forgotten this owner. The owner has uploaded the events that only it had, and stops.
  */
 public final class TierStop {
     private static final Logger LOG = LoggerFactory.getLogger(TierStop.class);
@@ -42,6 +50,7 @@ public final class TierStop {
     /** True if the uploads have succeeded. */
     private volatile boolean copied;
 
+    /** True once the marker is stored. */
     private volatile boolean marked;
 
     TierStop(Vertx vertx, TierSync.Ports shard, Tier tier, Supplier<Future<?>> uploadAll) {
@@ -52,7 +61,8 @@ public final class TierStop {
     }
 
     /**
-     * Uploads during the last folds, so that slow folds don't take all the time, and once more after them.
+     * Uploads repeatedly while the shard's last folds run, and once more after them. If uploads began only after the
+     * folds, slow folds could leave no time for any.
      *
      * @param timeoutMs time for the folds and the uploads together
      */
@@ -121,7 +131,9 @@ public final class TierStop {
     }
 
     /**
-     * Stores the marker for a shard whose Redis has gone back to an older state, after the last uploads. Never fails.
+     * Stores the marker after a rescue. Never fails.
+     *
+     * @param reservation the text of the shard's id reservation, for the next owner
      */
     public Future<?> leaveMark(String reservation) {
         return leave(() -> marks.afterRescue(reservation));
@@ -144,8 +156,18 @@ public final class TierStop {
         return Future.any(left.otherwiseEmpty(), vertx.timer(MARK_MS));
     }
 
-    /** Builds a marker, but only if the tier has everything. Blocks. */
+    /**
+     * Builds a marker, but only if the tier has everything. Blocks.
+     *
+     * @param tierHas true if the tier has a stream up to a position
+     */
     record Marks(TierSync.Ports shard, BiPredicate<StreamId, Position> tierHas) {
+        /**
+         * The marker after an ordinary stop. The reservation file must record a clean stop. It doesn't if a stream has
+         * unfolded events, or ends with a loss.
+         *
+         * @param text the content of that file
+         */
         Optional<StopMark> afterStop(ReservationFile.@Nullable Reservation written, String text) {
             return written != null && written.clean()
                     ? ifCopied(text)
@@ -153,8 +175,9 @@ public final class TierStop {
         }
 
         /**
-         * The marker after an upload of events that Redis has lost. Every stream must be open, because a closed one may
-         * have had events of an earlier owner in Redis.
+         * The marker after a rescue. It needs two things of every stream. The stream's stripes must be open: otherwise
+         * this owner hasn't read their end from Redis, and an earlier owner's events there may be lost unnoticed. And
+         * the stream must not end with a loss that a start can only detect in Redis.
          */
         Optional<StopMark> afterRescue(String reservation) {
             boolean allKnown = shard.streams().stream()

@@ -53,22 +53,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a shard's tier up to date: one worker for uploads, and some for reads. Any thread.
+ * Connects a running shard with its tier. {@link Tier} does the work with blocking calls. This class runs those calls
+ * on a single worker, one after another, and returns futures. Any thread.
  *
- * <p>A stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed. A <i>required</i> tier must
- * have events before they are trimmed. A <i>beat</i> is one periodic round of uploads and deletions. To <i>purge</i> a
- * deleted stream is to remove its rest from the tier and from Redis. Calls on a worker return {@code this} only because
- * they must return something.
+ * <p>The usual case is a <i>round</i>, which the shard starts every second with {@link #beat}:
+ *
+ * <ol>
+ *   <li>The streams that are due get a new segment. That raises their safe marks.
+ *   <li>Deleted streams are <i>purged</i>: first their objects are removed from the tier, and then their remains from
+ *       Redis and disk.
+ * </ol>
+ *
+ * <p>Some callers can't wait for a round, and queue their own work on the same worker: {@link #awaitUpload},
+ * {@link #uploadRecord}, {@link #storeTombstone} and {@link #sweep}.
+ *
+ * <p>The safe marks limit what the shard may remove. Each kind of removal has its own method:
+ *
+ * <ul>
+ *   <li>{@link #trimmable}: events in Redis. Trims wait for the tier only if it is <i>required</i>
+ *       ({@code tier.required}).
+ *   <li>{@link #prunable} and {@link #prunableFiles}: archived events that retention deletes for good.
+ *   <li>{@link #removableLocally}: archive files that leave the disk, while the tier keeps their events.
+ * </ul>
+ *
+ * <p>A task for the worker must return a value, so tasks without a result return {@code this}.
  */
 public final class TierSync {
     private static final Logger LOG = LoggerFactory.getLogger(TierSync.class);
     private static final int READ_WORKERS = 8;
-    /** Time for an upload that a client waits for: as long as {@code ack=archived} waits. */
+    /** Longest time for which {@link #awaitUpload} tries. A request with {@code ack=archived} waits as long. */
     private static final long AWAITED_NS = 10_000_000_000L;
 
     private static final long AWAITED_RETRY_MS = 500;
 
-    /** Longest wait of a deletion for its tombstone in the tier, and of an erasure for its record. */
+    /** Longest time for which a client waits for a stream's record or tombstone to reach the tier. */
     private static final long RECORD_MS = 3_000;
 
     /** Time for which retention waits for a tier that is unreachable and not required. */
@@ -77,21 +95,27 @@ public final class TierSync {
     /** Maximum number of deleted streams that are removed before uploads run again. */
     private static final int ROUND_PURGES_MAX = 256;
 
-    /** Pause between two tests of a store that lacks a needed request. */
+    /** Pause between two tests of the bucket, as long as it is unreachable or refuses a kind of request. */
     private static final long PROBE_PAUSE_NS = 60_000_000_000L;
 
     /**
      * The settings of a tier.
      *
      * @param required true if nothing is trimmed before the tier has it
-     * @param maxLagMs greatest age of an archived event that the tier lacks
+     * @param maxLagMs time after which an archived event that the tier lacks makes its stream due for an upload
      * @param uploadsPerMinute limit of the uploads that are due only by {@code maxLagMs}
      * @param localMaxAgeMs age at which files leave the local disk; {@link Units#NONE} if they stay
      */
     public record Options(StoreUrl url, boolean required, long maxLagMs, int uploadsPerMinute, long localMaxAgeMs) {}
 
-    /** The operations of the shard that the tier needs. Called only while the shard runs, on any thread. */
+    /**
+     * The operations of the shard that the tier needs. Called only while the shard runs, on any thread.
+     *
+     * <p>The tier copies archives, not streams. A stream's <i>folder</i> is its own archive on disk, and has the
+     * stream's id. A young stream's newest events are in the shared queue, which is copied like one more stream.
+     */
     public interface Ports {
+        /** The awake streams. */
         Collection<? extends LiveStream> streams();
 
         /**
@@ -103,13 +127,18 @@ public final class TierSync {
         /** The archives with a stream's events: its folder, the shared queue, or both. */
         List<TierUpload.Source> sources(LiveStream stream);
 
-        /** The folders of the streams that are idle, and their ends. Takes a walk over all young streams. */
+        /** The watermark and totals of each idle stream's folder. Slow, because it goes through all young streams. */
         Map<StreamId, ArchiveCount> idleFolders();
 
-        /** True if older files have left a folder, so that readers must know where its copy begins. Blocks. */
+        /**
+         * True if older files were removed from a folder. Readers may then need the tier's copy, and the uploader must
+         * find out for them where that copy begins. Blocks.
+         */
         boolean isPruned(StreamId folder);
 
-        /** The newest format in the record of a stream that was awake since the start. */
+        /**
+         * The highest stored format that any stream's record needs, among the streams that were awake since the start.
+         */
         int recordsFormat();
 
         /** Reports the bytes of segments that a stream's limits have removed. */
@@ -125,7 +154,10 @@ public final class TierSync {
         /** The shared queue, if there is one. */
         Optional<TierUpload.Source> sharedQueue();
 
-        /** False if the tier's shared queue has entries that this shard never had. Blocks. */
+        /**
+         * False if the tier's shared queue has entries that this shard never had. The data directory is then an older
+         * copy of the one that has uploaded them. Blocks.
+         */
         boolean continuesQueue();
 
         /** The time below which earlier processes on this data directory have assigned their ids, Unix milliseconds. */
@@ -154,7 +186,10 @@ public final class TierSync {
 
     private final Vertx vertx;
     private final Tier tier;
+
+    /** The safe mark of each stream, young ones included. */
     private final SafeMark safe;
+
     private final boolean required;
     private final DataDirectory data;
     private final StoreUrl url;
@@ -165,36 +200,45 @@ public final class TierSync {
     /** Reads of older events, which mustn't hold up those of local files. */
     public final Workers reads;
 
-    /** True until the bucket has passed its {@link StoreProbe}. */
+    /**
+     * True from {@link #tryStoreWithBeats} until the bucket has passed the test of its requests ({@link StoreProbe}).
+     */
     private volatile boolean untried;
 
     /** Time of the next test of the store. On the worker for uploads. */
     private long probeAtNs;
-    /** The findings of the last test of the store. */
+    /** A warning about the requests that the bucket has refused in its last test; empty if there were none. */
     private volatile String lacking = "";
 
-    /** Deleted streams of which something may be left, with their numbers of stripes. Any thread. */
+    /** The deleted streams that aren't purged yet, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
 
     /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
-    /** The visited streams whose events were folded early, and must be uploaded at once. On the worker for uploads. */
+    /**
+     * The streams that {@link #isUrgent} has found during a round. They are uploaded at its end, without waiting to be
+     * due. Only for a required tier, and only on the worker for uploads.
+     */
     private final Set<LiveStream> urgentStreams = new LinkedHashSet<>();
 
     /**
-     * True for a single server. Only that compares its directory with the tier, because a cluster's owner has just got
-     * its directory from there.
+     * True for a single server, whose data directory may be older than the tier, or lack streams. So the two are
+     * compared. A cluster's owner needs no comparison, because it has just filled its directory from the tier.
      */
     private final boolean isSingle;
-    /** Null until the tier of a single server is listed. */
+    /**
+     * Finds the streams that are in the tier, but not in the data directory. Null in a cluster, and until the tier is
+     * listed.
+     */
     private volatile @Nullable StrayCopies strays;
 
     /** Time of the last round that reached the tier, or of the start. */
     private volatile long reachedNs;
 
     /**
-     * @param owner this server's claim; null if the first upload stores it
+     * @param owner the ownership that a cluster's shard has got at its take-over; null for a single server, which
+     *     claims the tier in its first round
      * @param shards the maximum number of shards that share the heap
      */
     public TierSync(
@@ -232,7 +276,7 @@ public final class TierSync {
         reads = readWorkers(vertx);
     }
 
-    /** The archives that are copied. */
+    /** The archives of all awake streams, and the shared queue, each once. */
     static Collection<TierUpload.Source> sources(Ports shard) {
         return distinct(Stream.concat(
                 shard.streams().stream().flatMap(stream -> shard.sources(stream).stream()),
@@ -245,6 +289,7 @@ public final class TierSync {
                 .values();
     }
 
+    /** Presents the shard's streams to the uploader, as the archives that it copies. */
     private final class ShardSources implements TierUpload.Sources {
         @Override
         public Collection<TierUpload.Source> all() {
@@ -316,7 +361,8 @@ public final class TierSync {
 
         @Override
         public int format() {
-            // The data directory's format counts only up to STREAMS. Higher ones say nothing about the streams in it.
+            // The data directory's format is an upper bound for its streams. Formats above StoredFormat.STREAMS may be
+            // due to other features, such as groups, so those count only if a stream's record needs them.
             return Math.max(Math.min(data.format(), StoredFormat.STREAMS), shard.recordsFormat());
         }
 
@@ -332,15 +378,19 @@ public final class TierSync {
     }
 
     /**
-     * A stream's archive with its older events from the tier.
+     * Wraps a stream's local archive in a reader that gets older events from the tier.
      *
-     * @param shown the highest watermark for the clients of a cluster
+     * @param shown in a cluster, the highest watermark that clients may see. The next owner won't have this disk, so it
+     *     could not show a higher one
      */
     public ArchiveReader over(ArchiveReader local, LiveStream stream, SafeMark shown) {
         return tier.over(local, stream.id(), stream.stripes(), () -> shown.of(stream.id()));
     }
 
-    /** The size of a stream's copy, with as many of the oldest segments as it takes to free the wanted bytes. */
+    /**
+     * The size of a stream's copy in the tier. The result also lists the oldest segments, as many as must be removed to
+     * free {@code wantedBytes}.
+     */
     public ArchiveSize size(StreamId stream, long wantedBytes) {
         return tier.size(stream, wantedBytes);
     }
@@ -360,17 +410,17 @@ public final class TierSync {
     }
 
     /**
-     * The position up to which retention may remove files. Pruning beyond the safe mark costs the copy its older
-     * events. So that happens only if the tier isn't required and is unreachable, either for long or while the disk is
-     * full.
+     * The position up to which retention may remove files. Usually that is the safe mark. If events are pruned before
+     * their upload, the tier's copy would get a hole, so it must begin anew and drop all its older events. That is
+     * allowed only for a tier that isn't required, after a long failure ({@link #isGivenUp}).
      */
     public SafeMark prunable() {
         return stream -> required || !isGivenUp() ? tier.safe(stream) : Position.MAX;
     }
 
     /**
-     * Like {@link #prunable}, for the files of a stream with a folder. They also wait until readers know where the copy
-     * begins.
+     * Like {@link #prunable}, for the files in a stream's folder. Readers may turn to the tier once such a file is
+     * gone. So the files also stay until the uploader has read where the tier's copy begins.
      */
     public SafeMark prunableFiles() {
         return stream -> required || !isGivenUp() ? tier.readable(stream) : Position.MAX;
@@ -394,15 +444,17 @@ public final class TierSync {
         if (required && (!metrics().isReached() || metrics().isLagging())) {
             warning += "; until the tier has them (tier.required), nothing newer is trimmed, and Redis fills up";
         }
-        // After a clean stop, the tier may still have that stop's marker, which says that nothing is missing. Only this
-        // server's claim would invalidate it.
+        // The last clean stop has left a marker in the tier, which says that the tier has every event. This server's
+        // claim would invalidate the marker, but isn't stored yet. If the disk is lost now, a start from the tier
+        // trusts the marker, and reports no gap for the events since.
         if (!warning.isEmpty() && !tier.upload.hasClaimed() && shard.wasAllFolded()) {
             warning +=
                     "; the tier doesn't know of this start, so a start from there may not announce newer events as lost";
         }
         StrayCopies known = strays;
-        // An event of this directory in the tier has an id that its earlier processes can't have assigned. So the
-        // directory was replaced by an older copy. The tier's listing is known only once "strays" exists.
+        // Detect a data directory that was replaced by an older copy of itself. The tier then has an event that was
+        // uploaded under this directory's id, but is newer than any id that the directory has reserved before this
+        // start. "known" is null until the tier is listed.
         boolean isOlder = known != null && tier.newestAtStart().ms() >= Math.max(1, shard.earlierIdsBelowMs());
         return Stream.of(lacking, warning, isOlder ? TierStart.OLDER_COPY : "", known == null ? "" : known.warning())
                 .filter(one -> !one.isEmpty())
@@ -410,8 +462,8 @@ public final class TierSync {
     }
 
     /**
-     * Runs one round of uploads and deletions. A required tier gets everything at once while Redis is nearly full, or
-     * replicas are missing.
+     * Runs one round: uploads the due streams, and then purges deleted ones. While Redis is nearly full or replicas are
+     * missing, all streams of a required tier are due.
      */
     public Future<?> beat() {
         return upload().compose(done -> metrics().isReached() ? purge() : Future.<Void>succeededFuture());
@@ -482,7 +534,10 @@ public final class TierSync {
         return VertxContexts.timeout(upload, RECORD_MS).<Void>mapEmpty().otherwiseEmpty();
     }
 
-    /** True if the tier has nothing of the shared queue's removed files. */
+    /**
+     * True if the tier has no segment of the shared queue any more whose entries are all outdated. A compaction has
+     * removed such entries locally, but the segment may still have their erased payloads.
+     */
     public Future<Boolean> isQueueSwept() {
         return shard.sharedQueue()
                 .map(queue -> uploads.call(() -> tier.sweep.isRidOf(queue.id(), queue.cut())))
@@ -516,7 +571,7 @@ public final class TierSync {
         return deleted.containsKey(stream);
     }
 
-    /** Queues the rest of a deleted stream for removal in one of the next rounds. */
+    /** Queues a deleted stream, which one of the next rounds purges. */
     public void purgeLater(StreamId stream, int stripes) {
         deleted.put(stream, stripes);
     }
@@ -594,8 +649,9 @@ public final class TierSync {
     }
 
     /**
-     * Makes the rounds test a bucket until it supports all requests. A server that has its data runs in any case, so
-     * the findings go to log and health.
+     * Makes the rounds test the bucket, until it supports all requests that the tier needs. A failed test only causes a
+     * warning in log and health, because a server with a filled data directory can run without the tier. A tier in a
+     * directory needs no test.
      */
     public void tryStoreWithBeats() {
         untried = url.directory() == null;
@@ -626,7 +682,10 @@ public final class TierSync {
                         isUrgent(stream, safe) && stream.redisLacksThrough().isAfter(safe.of(stream.id())));
     }
 
-    /** True if a stream has events that must be folded early, and the tier lacks some of them. */
+    /**
+     * True if the tier lacks events that the stream wants folded at once. A stream wants that if Redis has lost the
+     * events, or if memory or Redis is short of room.
+     */
     private static boolean isUrgent(LiveStream stream, SafeMark safe) {
         Position through = stream.foldSoonThrough();
         return !through.equals(Position.ZERO)
@@ -634,7 +693,7 @@ public final class TierSync {
                 && through.isAfter(safe.of(stream.id()));
     }
 
-    /** True if there are events that only this server may have. Any thread. */
+    /** True if Redis has lost events that the tier lacks, so that only this server may have them. Any thread. */
     public boolean hasUrgent() {
         return urgent(shard, safe).findAny().isPresent();
     }
@@ -656,7 +715,8 @@ public final class TierSync {
     private Future<Void> awaitUpload(LiveStream stream, Position through, long sinceNs) {
         // "awaited": the client still waits. "kept": the tier has what the client waits for.
         BooleanSupplier awaited = () -> clock.monotonicNs() - sinceNs < AWAITED_NS && !stream.isDeleted();
-        // The new head of a spread stream has no event yet, but its record must be in the tier before any other member.
+        // The head of a new spread stream has no event yet. Its creation waits here all the same, because the head's
+        // record must be in the tier before any other member. has() checks for the record too.
         BooleanSupplier kept = () -> Membership.NEW_HEAD.equals(stream.membership())
                 ? has(stream.id(), through)
                 : !safe.of(stream.id()).isBefore(through);
@@ -685,7 +745,11 @@ public final class TierSync {
         tier.upload.stop();
     }
 
-    /** Uploads everything that is folded, and the tombstones. The last owner also deletes the rest of deleted streams. */
+    /**
+     * Uploads everything that is folded, and the tombstones.
+     *
+     * @param lastOwner true to delete all objects of deleted streams too, because there may be no next owner to do that
+     */
     public Future<?> uploadAll(boolean lastOwner) {
         return uploads.call(() -> {
             tier.upload.finish();
