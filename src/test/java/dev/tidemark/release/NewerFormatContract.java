@@ -121,8 +121,13 @@ abstract class NewerFormatContract {
     }
 
     ServerProcess node(String jar, String name, RedisProcess redis) throws IOException {
+        return node(jar, name, redis, Map.of());
+    }
+
+    ServerProcess node(String jar, String name, RedisProcess redis, Map<String, String> further) throws IOException {
         Map<String, String> settings = Release.ofNode(work.resolve("mixed"), redis.port(), TestJvms.freePort());
         settings.put(Patience.SETTING, deadAfter);
+        settings.putAll(further);
         ServerProcess node = ServerProcess.launchJar(jar, work.resolve(name), settings, "serve", "--port", "0");
         node.awaitReady();
         return node;

@@ -93,9 +93,12 @@ class OlderServerIT extends NewerFormatContract {
     @EnabledIf("isFirstRelease")
     void noStreamIsSpreadWhileSuchANodeLivesAndNoneJoinsAfterwards() throws Exception {
         deadAfter = Patience.SHORT;
+        // Without this setting, the cluster would begin a newer format by itself once the older node is gone. Here only
+        // the spread streams may keep that node out.
+        Map<String, String> noTerms = Map.of("TIDEMARK_CLUSTER_UNSAFE_TAKEOVER", "true");
         try (RedisProcess redis = RedisProcess.start();
                 ServerProcess old = node(jar(), "old", redis);
-                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+                ServerProcess present = node(ServerProcess.jar(), "present", redis, noTerms)) {
             SOON.until(() -> serves(present, 1) && serves(old, 1));
             Supplier<Set<Integer>> spread = () -> STREAMS.stream()
                     .map(stream -> present.api().put(stream, "{\"spread\":2}").status())
