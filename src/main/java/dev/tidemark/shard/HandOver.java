@@ -23,7 +23,7 @@ import io.vertx.core.Future;
  */
 public final class HandOver {
     /** Pause between two checks while a hand-over waits for keepers. */
-    static final long QUIET_LOOK_MS = 10;
+    static final long QUIET_POLL_MS = 10;
     /** Longest wait for Redis to confirm a hand-over. Clients wait meanwhile. */
     static final long CONFIRM_MS = 1_000;
     /** Longest time for which a leaving shard uploads events that Redis has lost. */
@@ -123,7 +123,7 @@ public final class HandOver {
                 shard.stopKeepersIfQuiet().recover(ousted -> abandon().compose(left -> Future.failedFuture(ousted)));
         return quiet.compose(stopped -> {
             if (!stopped) {
-                return shard.pause(QUIET_LOOK_MS).compose(passed -> releaseWhenQuiet());
+                return shard.pause(QUIET_POLL_MS).compose(passed -> releaseWhenQuiet());
             }
             shard.endFoldsAndUploads();
             return notifyNextOwner()

@@ -524,7 +524,7 @@ public final class Shard {
         }
         return withinMs <= 0
                 ? Future.failedFuture("a stream is cut off from Redis")
-                : vertx.timer(HandOver.QUIET_LOOK_MS).compose(later -> resumed(withinMs - HandOver.QUIET_LOOK_MS));
+                : vertx.timer(HandOver.QUIET_POLL_MS).compose(later -> resumed(withinMs - HandOver.QUIET_POLL_MS));
     }
 
     /** The steps for a stop after which another owner continues. */

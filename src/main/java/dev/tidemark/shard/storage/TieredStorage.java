@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public class TieredStorage extends DiskStorage {
     /** Longest wait of a start for its first listing of the tier. */
-    public static final long FIRST_LOOK_MS = 5_000;
+    public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
 
     final TierSync tier;
     /** Uploads the remaining events at a stop, and writes the marker of a clean stop to the tier. */
@@ -224,7 +224,7 @@ public class TieredStorage extends DiskStorage {
     @Override
     public Future<?> firstListing() {
         tier.tryStoreWithBeats();
-        return Future.any(tier.upload(), dependencies.vertx().timer(FIRST_LOOK_MS));
+        return Future.any(tier.upload(), dependencies.vertx().timer(FIRST_UPLOAD_WAIT_MS));
     }
 
     @Override
