@@ -29,15 +29,28 @@ import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archives of all streams of a shard, in {@code <data>/archive}. The most recently used ones keep their files open,
- * as far as {@link OpenArchives} allows. The others reopen on demand. Any thread; every method except {@link #stream}
- * may block.
+ * The archives of all streams of a shard, in {@code <data>/archive}. {@link #stream} returns the {@link StreamArchive}
+ * of one stream. This class holds what they share: the disk, the clock, the settings of the file format, and the list
+ * of faults. Any thread; every method except {@link #stream} may block.
+ *
+ * <p>The <i>queue library</i>, Chronicle Queue, maps an archive's files into memory. That is costly, so a stream's
+ * archive is given up in steps:
+ *
+ * <ul>
+ *   <li>Its files are closed if they weren't used for a while ({@link #closeUnused}), or if too many are open
+ *       ({@link OpenArchives}). They reopen on demand.
+ *   <li>Its object is dropped from memory if the stream is idle ({@link #forgetClosed}), or is renamed
+ *       ({@link #release}).
+ *   <li>Its files are removed if the stream is deleted ({@link #delete}).
+ * </ul>
  */
 public final class Archive implements AutoCloseable {
     /** Flags for the JVM, without which the queue library can't write. {@code java -jar} takes them from the jar's manifest. */
     public static final String JVM_FLAGS = "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED"
             + " --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED";
 
+    // The limits for the size of one memory mapping. The queue library calls that its block size; it has nothing to do
+    // with blocks of events.
     private static final int BLOCK_BYTES_MIN = 8 << 20;
     private static final int BLOCK_BYTES_MAX = 64 << 20;
     /** Greatest size of an excerpt, whatever the limits are. */
@@ -48,7 +61,9 @@ public final class Archive implements AutoCloseable {
             "wasn't there when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
     private final Path root;
+    /** Notices if {@link #root} is replaced while the server runs, for example by another disk. */
     private final KnownDirectory directory;
+
     private final NewestArchived newest;
     private final int blockBytes;
     private final OpenArchives open;
@@ -63,8 +78,8 @@ public final class Archive implements AutoCloseable {
     /** Result of the last quick check of each folder, including those of idle streams. */
     private final Map<StreamId, QuickCheck.Result> quickChecks = new ConcurrentHashMap<>();
     /**
-     * Keeps the check and the removal of a folder from overlapping. Otherwise the check would report the removed files
-     * as missing, permanently.
+     * Keeps the quick check and the removal of a folder from overlapping. Otherwise the check would report the removed
+     * files as missing, permanently. The folders share 64 locks.
      */
     private final List<JobLock> folderLocks =
             Stream.generate(JobLock::new).limit(64).toList();
@@ -119,8 +134,9 @@ public final class Archive implements AutoCloseable {
     }
 
     /**
-     * Makes the queue library register its shutdown hook, before anything else can begin an orderly stop of the JVM. Once the JVM is
-     * stopping, the hook can't be registered and the library fails: a server stopped before its first fold couldn't fold its events.
+     * Makes the queue library register its shutdown hook now. The library would otherwise do that at its first use,
+     * which fails once the JVM is shutting down. A server that is stopped before its first fold couldn't fold its
+     * events then.
      */
     public static void registerWithJvm() {
         BackgroundResourceReleaser.releasePendingResources();
@@ -213,7 +229,7 @@ public final class Archive implements AutoCloseable {
 
     /**
      * Checks a stream's folder for missing files, and reports them to {@link #faults}. Cheap, especially if nothing
-     * changed since the last check. Blocks; one thread at a time.
+     * changed since the last check. The calls block; one thread at a time.
      *
      * @return true if the stream needs a fold: its newest files were lost while the server was running, or a read has
      *     found damage
@@ -252,7 +268,7 @@ public final class Archive implements AutoCloseable {
         return quickChecks.getOrDefault(id, QuickCheck.Result.NONE).isUnfinished();
     }
 
-    /** The budget for reading the starts of files, which all quick checks share. */
+    /** The rate limit for reading the heads of roll files (header and first waypoint), which all quick checks share. */
     public HeadBudget heads() {
         return heads;
     }
@@ -320,7 +336,11 @@ public final class Archive implements AutoCloseable {
         return streams.get(id);
     }
 
-    /** Frees the memory of archives whose files are closed, and whose streams don't need them. A later use gets another object. */
+    /**
+     * Drops the objects of archives that are no longer needed, to free their memory. A later use gets a new object.
+     *
+     * @param isIdle true for a stream that doesn't need its archive's object
+     */
     public void forgetClosed(Predicate<StreamId> isIdle) {
         for (StreamId id : streams.keySet()) {
             streams.computeIfPresent(id, (same, stream) -> {
@@ -335,8 +355,9 @@ public final class Archive implements AutoCloseable {
                 return null;
             });
         }
-        // Forget the results with faults of idle streams, so that their next check reads the folder again. A fault may
-        // end without a change of the folder, as when a file becomes readable again.
+        // If an idle stream's last quick check has found faults, forget that result, so that the next check reads the
+        // folder again. A check skips an unchanged folder, but a fault may end without a change, as when a file becomes
+        // readable again.
         quickChecks
                 .entrySet()
                 .removeIf(check -> check.getValue().hasFaults()

@@ -13,8 +13,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one stream's archive. One thread at a time calls it, usually the stream's lane of the fold. Every call blocks.
- * After any exception, nothing since the last {@link #publish} can be trusted. The next {@link #append} then first cuts
- * the archive back to the watermark, and throws as long as that fails.
+ *
+ * <p>A fold calls {@link #verifyBeforeFold}, {@link #append}, {@link #force} and {@link #publish}, in this order.
+ * Readers see the events only after the last step. To <i>force</i> means to fsync. The <i>totals</i> are the counts of
+ * everything that was ever archived, including pruned events.
+ *
+ * <p>After any exception, nothing since the last {@link #publish} can be trusted. The next {@link #append} then first
+ * cuts the archive back to the watermark, and throws as long as that fails.
  */
 public interface ArchiveAppender extends ArchiveReader {
     /** Opens the archive, and returns its end as recovery has verified it. */
@@ -50,8 +55,8 @@ public interface ArchiveAppender extends ArchiveReader {
     }
 
     /**
-     * Number of slices after which a checkpoint of producers is worthwhile, in an archive where each slice costs a
-     * read. 0 if only the number of events matters.
+     * The number of appended slices after which a new checkpoint of producers is due; 0 for no such limit. A start
+     * reads everything since the last checkpoint, and in the shared queue each slice costs one read.
      */
     default int checkpointSlices() {
         return 0;
@@ -204,7 +209,10 @@ public interface ArchiveAppender extends ArchiveReader {
         return false;
     }
 
-    /** Puts everything above an event aside as damaged. The archive then counts that part as lost, until it is appended again. */
+    /**
+     * Cuts the archive back to an event, because later parts are damaged and the caller can append them again. The old
+     * files are kept under other names. Until the events are appended again, the archive treats them as a lost end.
+     */
     default void putAsideAfter(Position event) {}
 
     /** Closes files; the next call opens them again. */

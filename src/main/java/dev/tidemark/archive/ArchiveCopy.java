@@ -34,19 +34,34 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the excerpts of an archive above a position, part by part, as they are stored. Uploads and backups use this,
- * and {@link ArchiveRebuild} turns the parts into an archive again. Every part begins with a waypoint, which has the
- * totals before it, and ends with an event. Unreadable excerpts are replaced by a waypoint that marks the hole. Appends
- * and reads continue meanwhile. Blocks; one thread at a time.
+ * Copies the excerpts of an archive above a position, as they are stored. Uploads and backups use this, and
+ * {@link ArchiveRebuild} turns a copy into an archive again. Appends and reads continue meanwhile. The calls block; one
+ * thread at a time.
  *
- * <p>Files may be pruned at any moment. The first part may then begin later than expected, so the caller must check for
- * pruning after that part. A copy that has already begun ends early instead.
+ * <p>The caller calls {@link #next} until the result is empty. Each result is a <i>part</i>, and the <i>copy</i> is all
+ * parts together. Then {@link #producers} and {@link #end} return the state at the copy's end.
  *
- * <p>An excerpt's <i>key</i> is its event's id, or for other kinds the id of the event before it. A <i>hole</i> is a
- * run of unreadable or missing excerpts.
+ * <p>Every part begins with a waypoint and ends with an event. The waypoint has the <i>totals</i>, the counts of
+ * everything that was archived before. So each part can be read and checked alone. If the archive has no waypoint at
+ * that place, the copy adds one. Each excerpt has a <i>key</i>: the id of its last event, or, if it has no event, the
+ * id of the event before it. A copy after id 40 may look like this:
  *
- * <p>A <i>part</i> is here one result of {@link #next}, and the <i>copy</i> is all parts together. The <i>totals</i>
- * are the counts of everything that was archived up to one point.
+ * <pre>
+ *   part 1   waypoint (key 40)   block 41-60   block 61-80
+ *   part 2   waypoint (key 80)   block 81-90   event 91
+ * </pre>
+ *
+ * <p>There are three special cases.
+ *
+ * <ul>
+ *   <li><b>Holes.</b> Unreadable excerpts are replaced by a <i>hole marker</i>, a special waypoint whose key is the
+ *       hole's end. If the block 61-80 is damaged, the copy has a marker with the key 80 instead, and its readers get a
+ *       gap.
+ *   <li><b>Pruning.</b> Files may be pruned at any moment. The first part may then begin later than expected, so the
+ *       caller must check for pruning after that part. If the files for a later part are pruned, the copy ends early.
+ *   <li><b>An earlier copy.</b> An upload continues the tier's segments, or replaces the newest one with a longer one.
+ *       The archive may have lost events since the tier got them. See {@link #setEarlierEnd}.
+ * </ul>
  */
 public final class ArchiveCopy {
     /**
@@ -72,16 +87,16 @@ public final class ArchiveCopy {
         <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read);
 
         /**
-         * Like {@link #read}, for a few excerpts, and may avoid opening the queue library. The read may run twice, so
-         * it must have no side effects.
+         * Like {@link #read}, for a few excerpts. May try ordinary file reads first, which is cheaper than opening the
+         * files in Chronicle Queue. The read may then run twice, so it must have no side effects.
          */
         default <T> T readFew(Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);
         }
 
         /**
-         * Like {@link #read}, for an archive with a folder and a recent part: reads the one that has the next event
-         * above a position.
+         * Like {@link #read}, for a read that begins above a position. A young stream's archive lies in two places, its
+         * folder and the shared queue. The read runs on the one that has the next event above the position.
          */
         default <T> T readAfter(Position after, Supplier<T> nothing, Function<ReaderLease, T> read) {
             return read(nothing, read);
@@ -93,12 +108,16 @@ public final class ArchiveCopy {
         /** The remembered requests of producers at the archive's end, by stripe. */
         Map<Integer, List<StoredRequest>> producers();
 
-        /** The totals of the pruned files, if the files right after them are lost; otherwise null. */
+        /** The totals of the pruned files, if the oldest files that should still exist are lost; otherwise null. */
         default @Nullable ArchiveTotals beforeLostFiles() {
             return null;
         }
 
-        /** The requests that are remembered at the end of a part, by stripe. */
+        /**
+         * The remembered requests of producers at an earlier point of the archive, by stripe.
+         *
+         * @param bounds the range that must be read for these requests, from the totals at that point
+         */
         default Map<Integer, List<StoredRequest>> producers(ProducerBounds bounds) {
             return read(TreeMap::new, lease -> ProducerScan.between(lease, bounds));
         }
@@ -122,8 +141,11 @@ public final class ArchiveCopy {
     private UnaryOperator<Position> ends;
     /**
      * The last event of the <i>earlier copy</i>, which this one continues or replaces; null if there is none. In the
-     * tier, that is the end of the segments so far. A copy that begins before this position repeats events of the
-     * earlier one. It may replace them only if it has them all, which the next two fields track.
+     * tier, that is the end of the segments so far.
+     *
+     * <p>For example, the newest segment has the ids 61 to 80, and this copy begins after 60 to replace that segment.
+     * If the archive has lost event 70 meanwhile, the replacement would destroy the only good copy of that event.
+     * {@link #hasHole} and {@link #reachedEarlierEnd} detect this.
      */
     private @Nullable Position earlierEnd;
 
@@ -194,9 +216,10 @@ public final class ArchiveCopy {
      */
     public Part next(int bytes) {
         PartBuilder builder = archive.readAfter(last, () -> new PartBuilder(bytes), lease -> take(lease, bytes));
-        // The files right after the previous part were pruned while this copy ran. The read then went on in a later
-        // file, and saw a hole. That isn't damage, and must not be copied as a hole. So discard the part, which ends
-        // the copy. The first part (totals == null) is exempt, because a copy may simply begin later.
+        // The part has a hole, and the files right after the previous part are gone. So they were pruned while this
+        // copy ran, and the read has continued in a later file. That isn't damage, and must not be copied as a hole.
+        // Discard the part, which ends the copy. The first part (totals == null) is exempt, because a copy may simply
+        // begin later.
         if (totals != null && builder.containsHole && isRemoved(last.next())) {
             builder = new PartBuilder(bytes);
         }
@@ -268,16 +291,20 @@ public final class ArchiveCopy {
     }
 
     /**
-     * Adds one excerpt to the part, after any waypoints that must precede it.
+     * Adds one excerpt to the part. Usually it is just appended. Before it, this method may have to write the part's
+     * first waypoint, a hole marker, or both. An excerpt that lies before the part is skipped.
      *
-     * @param counted true if the builder's totals already include everything up to {@link #last}
+     * @param counted true if the builder's totals already include everything up to {@link #last}, as in every part but
+     *     the first
      */
     private void take(Excerpt excerpt, PartBuilder builder, boolean counted) {
         int order = excerpt.compareKey(last);
         if (order < 0 || (order == 0 && excerpt.hasEvents())) {
-            // The excerpt precedes the part, and isn't copied. A read starts early if `last` lies inside a block or
-            // after a hole. A hole before this excerpt lies before the part too, and so doesn't matter. A recorded loss
-            // may reach into the part, so remember its end, unless an event follows it.
+            // The excerpt precedes the part, and isn't copied. The read meets such excerpts if `last` lies inside a
+            // block or a hole, for example. A hole before this excerpt lies before the part too, and doesn't matter.
+            //
+            // But if this excerpt is the record of a loss, the loss may reach into the part. Remember its end, for the
+            // example below. A later event before the part clears that again.
             builder.isHolePending = false;
             if (excerpt.hasEvents()) {
                 builder.lostThrough = Position.ZERO;
@@ -290,13 +317,13 @@ public final class ArchiveCopy {
             return;
         }
         if (earlierEnd != null && builder.count == 0) {
-            // The archive may have lost the earlier copy's newest events, so that its own last event lies below `last`.
-            // The part's first waypoint must name `last` anyway. A rebuild then knows that all events up to there come
-            // from the earlier copy.
+            // For example, the earlier copy ends at id 80, so `last` is 80. The archive has since lost its events after
+            // id 75, so its totals name 75 as the last event. The part's first waypoint must name 80 anyway. A rebuild
+            // then knows that all events up to there come from the earlier copy.
             builder.totals.last = Position.max(builder.totals.last, last);
         }
-        // Either unreadable excerpts were skipped, or a whole file is missing. A missing file shows in the next
-        // waypoint, whose key names an event that hasn't come.
+        // A hole shows in two ways. Either the reader has skipped unreadable excerpts. Or a whole file is missing, and
+        // the next file's waypoint has the key of an event that this copy hasn't seen.
         builder.containsHole |=
                 builder.isHolePending || (excerpt.isWaypoint() && excerpt.compareKey(builder.totals.last) > 0);
         hasHole |= builder.containsHole;
@@ -313,9 +340,9 @@ public final class ArchiveCopy {
             codec.waypoint(generation, builder.totals);
             builder.add(codec.bytes(), codec.length(), builder.totals.last);
         }
-        // Mark a pending hole with a special waypoint, whose key is the hole's end: the position just before this
-        // excerpt. An ordinary waypoint needs no such marker, because its own key reveals the missing events. No marker
-        // is written either if the hole has no room for an event.
+        // Write the marker for a pending hole. Its key is the hole's end, the position just before this excerpt. No
+        // marker is needed if this excerpt is a waypoint, because its own key reveals the missing events. Nor is one
+        // written if no id lies between the last event and this excerpt.
         if (builder.isHolePending
                 && !excerpt.isWaypoint()
                 && excerpt.before().isAfter(Position.max(last, builder.totals.last))) {
@@ -332,8 +359,8 @@ public final class ArchiveCopy {
     private static ArchiveTotals totalsBefore(ReaderLease lease, ExcerptAddress address) {
         // A file's first excerpt is a waypoint with the totals of all earlier files, so it is always read.
         long end = Math.max(1, address.index());
-        // Try a short way back first. That is mostly enough in a long file, where each day has a waypoint. The second
-        // turn goes back by Recovery.WINDOW, which always includes one.
+        // This loop has at most two turns. The first goes back a short way. That is mostly enough in a long file, where
+        // each day has a waypoint. The second goes back by Recovery.WINDOW, a distance that always includes a waypoint.
         for (long distance = NEAR_WAYPOINT; ; distance = Recovery.WINDOW) {
             ArchiveTotals before = new ArchiveTotals();
             long start = lease.reader().back(address.cycle(), end, distance);
@@ -369,9 +396,11 @@ public final class ArchiveCopy {
     }
 
     /**
-     * Reads the producers' requests within some bounds. The files of that range may have been pruned meanwhile. A
-     * pruning first writes a new checkpoint at the archive's end, so that one is used then. Its requests that lie
-     * beyond this copy are left out.
+     * Reads the producers' requests at the end of this copy.
+     *
+     * <p>The files with those requests may have been pruned meanwhile. A pruning first writes a new checkpoint at the
+     * archive's end. So this method then takes the requests at the archive's end, and drops those that begin after the
+     * copy's last event.
      */
     private Map<Integer, List<StoredRequest>> requests(ProducerBounds bounds) {
         Map<Integer, List<StoredRequest>> read = archive.producers(bounds);
@@ -385,7 +414,7 @@ public final class ArchiveCopy {
         return requests;
     }
 
-    /** The totals at the end of the copy, in the form of {@link CleanClose}. */
+    /** The totals at the end of the copy, as one line of JSON ({@link CleanClose#line}). */
     public String end() {
         ArchiveTotals end = totals;
         return CleanClose.line(end == null ? new ArchiveTotals() : end);
@@ -440,9 +469,9 @@ public final class ArchiveCopy {
     }
 
     /**
-     * Collects the excerpts of one part. A part must end with an event, but it isn't known in advance which excerpt is
-     * the last. So all are collected, and the fields that begin with {@code excerptsToLastEvent} describe the part up to its last
-     * event. Later excerpts are cut off, and are read again for the next part.
+     * Collects the excerpts of one part. A part must end with an event, but the builder can't know if another event
+     * will follow. So it collects all excerpts, and the fields whose names end in {@code ToLastEvent} describe the part
+     * up to its last event. Later excerpts are cut off, and are read again for the next part.
      */
     private static final class PartBuilder {
         private final int bytesWanted;
@@ -457,8 +486,8 @@ public final class ArchiveCopy {
         /** True if unreadable or missing excerpts lay anywhere in this part. Unlike {@link #isHolePending}, never reset. */
         private boolean containsHole;
         /**
-         * The end of the losses whose records lie between the last event before this part and the part's start. If it
-         * reaches into the part, it causes a {@link #isHolePending}. Used only if there is an earlier copy.
+         * The highest end of the recorded losses that were skipped after the last event before this part. If that end
+         * lies above the part's start, the part begins with a hole. Used only if there is an earlier copy.
          */
         private Position lostThrough = Position.ZERO;
 
@@ -499,6 +528,7 @@ public final class ArchiveCopy {
             }
         }
 
+        /** True if the part has reached the wanted size. */
         boolean isLarge() {
             return bytesToLastEvent >= bytesWanted;
         }

@@ -22,10 +22,22 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the archives of a spread stream's members into one archive, in which member i is stripe i. The result covers
- * only the range that all members have: it begins after the highest position that any member has pruned, and ends at a
- * cut that all have reached. The record of a loss follows all events within the loss, so that a reader who starts among
- * them gets the gap too. Blocks; one thread.
+ * Merges the archives of a spread stream's members into one archive, in which member i is stripe i. A restore uses
+ * this. The calls block; one thread.
+ *
+ * <p>The result covers only the range that all members have. It begins after the highest position that any member has
+ * pruned, and ends at the backup's cut. {@link #run} has three steps:
+ *
+ * <ol>
+ *   <li>It skips all events before that range, and writes a waypoint with their counts.
+ *   <li>It merges the members' events and their records of missing ordinals by position. A {@link MemberReader}
+ *       supplies those of one member, as {@link Item}s.
+ *   <li>It writes one checkpoint with the producers' requests of all members.
+ * </ol>
+ *
+ * <p>The record of a loss is written after all events that lie within the loss. For example, member 0 has lost the ids
+ * from 10 to 30, and member 1 has events at 15 and 25. The record follows event 25, so that a reader who starts at 20
+ * meets it too.
  */
 public final class ArchiveMerge {
     private static final int PART_BYTES = 64 << 10;
@@ -130,6 +142,13 @@ public final class ArchiveMerge {
         target.take(Arrays.copyOf(codec.bytes(), codec.length()));
     }
 
+    /**
+     * A record of ordinals without events.
+     *
+     * @param lost true if the events were lost; false if the ordinals are void
+     * @param after the gap lies above this position
+     * @param through the gap lies at or below this position
+     */
     private record Missing(OrdinalRange ordinals, boolean lost, Position after, Position through) {}
 
     /**
@@ -137,6 +156,9 @@ public final class ArchiveMerge {
      *
      * @param place the position in the merged order: the event's id, or the position after whose events the missing
      *     ordinals are written
+     * @param event the bytes of the event's excerpt; empty for missing ordinals
+     * @param ordinal the event's ordinal; 0 for missing ordinals
+     * @param missing null for an event
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares items
     private record Item(
@@ -224,9 +246,10 @@ public final class ArchiveMerge {
 
         private void take(Excerpt excerpt) {
             if (excerpt.marksHole()) {
-                // A hole says that everything between two ids is unreadable. In the merged archive, events of other
-                // members lie between those ids, and only a loss can span events. So write the hole as a loss. A loss
-                // needs an ordinal, and a hole has none, so the last ordinal is used again.
+                // This excerpt is a hole marker, which says that everything between two ids was unreadable. In the
+                // merged archive, events of other members lie between those ids. A marker can't span events, but the
+                // record of a loss can. So write the hole as a loss. Such a record needs an ordinal, and a marker has
+                // none, so the member's last ordinal is used again.
                 long ordinal = Math.max(
                         1,
                         excerpt.stripesBefore()
@@ -266,7 +289,8 @@ public final class ArchiveMerge {
 
         /**
          * Turns the waiting records into items. Each is placed at the end of its gap, after the other members' events
-         * within that gap, but no higher than {@code highest}.
+         * within that gap, but no higher than {@code highest}: the position before this member's next event, or the
+         * cut.
          */
         private void place(Position highest) {
             for (Missing missing : waiting) {
@@ -300,8 +324,9 @@ public final class ArchiveMerge {
         }
 
         /**
-         * The member's requests of producers at the cut. Includes those whose events are pruned, which only a later
-         * checkpoint may know.
+         * The requests of producers that the member remembered at the cut. A request whose events are pruned may be
+         * known only to a checkpoint after the cut, which this reader hasn't reached. So such old requests are added
+         * from the end of the member's archive.
          */
         List<StoredRequest> requestsAtCut() {
             List<StoredRequest> all = new ArrayList<>(requests);

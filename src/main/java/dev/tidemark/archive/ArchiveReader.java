@@ -57,7 +57,7 @@ public interface ArchiveReader {
     /** Bytes that the archive takes on disk. */
     long bytes();
 
-    /** The bounds of the files that are written now. */
+    /** The limits of size and days for the roll files that are written now. */
     default FileBounds fileBounds() {
         return FileBounds.DAILY;
     }
@@ -67,7 +67,7 @@ public interface ArchiveReader {
 
     /**
      * Loads watermark, counts and sizes from the files on disk. Only the first call does that; later ones are cheap.
-     * Blocks.
+     * The call blocks.
      */
     void open();
 
@@ -76,7 +76,9 @@ public interface ArchiveReader {
         return true;
     }
 
-    /** False if this process knows only the archive's end, as an interim owner does. */
+    /**
+     * True if this process can read the archived events. False on an interim owner, which knows only the archive's end.
+     */
     default boolean isHere() {
         return true;
     }
@@ -148,12 +150,15 @@ public interface ArchiveReader {
         return null;
     }
 
-    /** The number of events ever archived up to {@code event}, which must still exist. Blocks. */
+    /** The number of events ever archived up to {@code event}, which must still exist. The call blocks. */
     default long eventsThrough(Position event) {
         return ArchiveCopy.eventsThrough(event, copy(event.previous()).next(1).excerpts());
     }
 
-    /** The number of events that are recorded as lost before the first event above a position; negative if that can't be read. Blocks. */
+    /**
+     * The number of events that are recorded as lost before the first event above a position; negative if that can't be
+     * read. The call blocks.
+     */
     default long lostBefore(Position after) {
         return ArchiveCopy.lostBefore(after, copy(after).next(1).excerpts());
     }

@@ -25,25 +25,42 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * Writes a stream's archive from the excerpts of an {@link ArchiveCopy}. The first waypoint has the totals of the
- * pruned events. Every later waypoint, and the end of each copy, says how many events there should be by then. If there
- * are fewer, because a part was damaged or missing, the difference is archived as lost, so that readers get a gap.
- * Blocks; one thread.
+ * Writes a stream's archive from the excerpts of an {@link ArchiveCopy}, for example in a restore. The calls block; one
+ * thread.
  *
- * <p>A <i>hole</i> is a run of excerpts that the copy lacks, because they couldn't be read.
+ * <p>The caller passes the copy's parts in order to {@link #take}, and finally calls {@link #publish}. Each part begins
+ * with a waypoint. That has the <i>totals</i>, the counts of everything that was archived before it. An excerpt's
+ * <i>key</i> is the id of its last event, or, if it has no event, the id of the event before it. A rebuild has two
+ * phases:
  *
- * <p>A rebuild has two phases. At first, excerpts below {@link #needed} are only counted, as if they had been pruned.
- * From {@link #begin} on, excerpts are written. The <i>totals</i> are the counts of everything that was archived up to
- * one point.
+ * <ol>
+ *   <li>The first waypoint and the excerpts below {@link #needed} are only counted ({@link #leaveOut}). The new archive
+ *       records them as pruned.
+ *   <li>From {@link #begin} on, events are collected and appended in slices. Records of missing ordinals and
+ *       checkpoints of producers are appended too. Waypoints aren't copied, because the new archive writes its own.
+ * </ol>
+ *
+ * <p>The copy may lack events. Readers of the new archive must then get a gap. There are three ways to notice that:
+ *
+ * <ul>
+ *   <li>A part was missing or damaged, so the next totals count more ordinals than have come ({@link #compare}).
+ *   <li>The old archive had a <i>hole</i>, a run of unreadable excerpts, and the copy has a marker for it
+ *       ({@link #hole}).
+ *   <li>The counts agree, but a waypoint's key names an event that hasn't come ({@link #uncountedHole}).
+ * </ul>
  */
 public final class ArchiveRebuild implements AutoCloseable {
     private final Archive archives;
     private final StreamArchive archive;
     private final StreamRecord record;
     private final RollFiles rollFiles;
+    /** The excerpt that {@link #take} has just read. The object is reused. */
     private final Excerpt loaded = new Excerpt();
+    /** Sets the clock of the new archive, in Unix milliseconds; see the constructor. */
     private final LongConsumer foldMs;
+    /** Collects a checkpoint of producers, which may consist of several excerpts. */
     private final ProducerCheckpoint.Join checkpoint = new ProducerCheckpoint.Join();
+
     private final Map<Integer, Accounted> stripes = new HashMap<>();
 
     /** Events that aren't appended yet; they go into one roll file. */
@@ -60,12 +77,14 @@ public final class ArchiveRebuild implements AutoCloseable {
      */
     private Position compared = Position.ZERO;
 
-    /** Totals of what is left out at the beginning. */
+    /** The totals of the excerpts that the first phase has left out. */
     private ArchiveTotals before = new ArchiveTotals();
 
     /**
-     * Tasks that write the records of missing ordinals which follow the last omitted event. Readers get such a record
-     * together with the next event. So the tasks are run if that event is kept, and dropped if it is omitted.
+     * Tasks that write the records of missing ordinals after the last event that was left out. A reader gets such a gap
+     * together with the next event, so the record must stay if that event stays. For example, event 70 is left out, and
+     * 71 to 75 are recorded as lost. If event 76 is kept, {@link #begin} runs the task. If it is left out too, the task
+     * is dropped.
      */
     private final List<Runnable> missingSince = new ArrayList<>();
 
@@ -87,7 +106,7 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** Events below this position are left out. */
     private final Position needed;
 
-    /** True once the excerpts that are left out at the beginning have ended. */
+    /** True in the second phase. */
     private boolean begun;
 
     /** True once something was appended, so that {@link #publish} has something to fsync. */
@@ -145,7 +164,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         return rest;
     }
 
-    /** True if an archive may begin with a part of a copy, because that has the totals before it. */
+    /** True if a part of a copy begins with an intact waypoint, so that a rebuild can start with this part. */
     public static boolean mayBeginWith(byte[] excerpts) {
         return CopiedPages.start(excerpts) != null;
     }
@@ -187,8 +206,8 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Lets the new archive have blocks, because the copy has some. Any release that can read the copy can then read the
-     * archive.
+     * Lets the new archive have blocks, because the copy has some. Old releases can't read blocks. A copy without
+     * blocks gives an archive without them, so any release that can read the copy can read the archive too.
      */
     void useBlocks() {
         archives.writeBlocksWhen(() -> true);
@@ -207,8 +226,8 @@ public final class ArchiveRebuild implements AutoCloseable {
             holeThrough = excerpt.key();
         } else if (excerpt.isWaypoint()) {
             compare(excerpt.key(), excerpt.stripesBefore());
-            // The following events were in the waypoint's roll file. Append the earlier ones, and set the clock to that
-            // file's time.
+            // In the old archive, the following events lay in the waypoint's roll file. For an adopted stream, the
+            // clock chooses the file. So append the events so far, and then set the clock to that file's time.
             if (excerpt.cycle() != RollFiles.NONE) {
                 flush();
                 foldMs.accept(rollFiles.startMs(excerpt.cycle()));
@@ -239,6 +258,7 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     /** Counts an excerpt of the first phase as pruned, without writing it. */
     private void leaveOut(Excerpt excerpt) {
+        // A later event is left out too, so no reader needs the records before it.
         if (excerpt.compareKey(last) > 0) {
             missingSince.clear();
         }
@@ -291,16 +311,17 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Declares that excerpts are missing here. The next totals show how many events they had. If nothing came before,
-     * it is unknown which of those events had been pruned, so all count as lost.
+     * Declares that a part of the copy is missing here. This ends the first phase, so that the next waypoint is
+     * compared with the new archive, and the difference is archived as lost. If the very first part is missing, it is
+     * unknown which of the earlier events had been pruned, so all count as lost.
      */
     public void skip() {
         begin();
     }
 
     /**
-     * Compares the archive with the totals at the end of a copy, and archives any events that they count but that
-     * haven't come as lost.
+     * Compares the new archive with the totals at the end of a copy. Events that these totals count, but that haven't
+     * come, are archived as lost.
      *
      * @param end from {@link ArchiveCopy#end}
      */
@@ -341,8 +362,9 @@ public final class ArchiveRebuild implements AutoCloseable {
     private void lost(int stripe, OrdinalRange ordinals, Position through) {
         // entryOf() reads the archive, and sees only published events.
         publish();
-        // The gap begins at the entry id of the preceding ordinal. With an acceptance window, that can lie above the
-        // ids of later events, so it is limited to the last event.
+        // The lost events arrived after the event with the preceding ordinal, so the gap begins at that event's entry
+        // id. With an acceptance window, an entry id can lie above the ids of later events. So the gap begins no later
+        // than at the last event.
         Position entry = archive.entryOf(stripe, ordinals.first() - 1, compared);
         Position before = Position.max(compared, Position.min(entry, last));
         Position nextEntry = archive.entryOf(stripe, ordinals.last() + 1, compared);
@@ -358,10 +380,14 @@ public final class ArchiveRebuild implements AutoCloseable {
     // ---- writing
 
     /**
-     * Archives the pending hole, before the event {@code next}. If that event's id is its entry id, it is sorted at its
-     * time of arrival. All lower ordinals must then have come before it. So the absent ones were in the hole, and are
-     * archived as lost. Otherwise, or if none is absent, the new archive gets a marker of a hole, which has no
-     * ordinals.
+     * Archives the pending hole, before the event {@code next}.
+     *
+     * <p>Usually that event's id equals its entry id, which means that no acceptance window has sorted it earlier. All
+     * lower ordinals must then lie before it. For example, the archive has the ordinals up to 60, and {@code next} has
+     * 71. Then 61 to 70 were in the hole, and are archived as lost.
+     *
+     * <p>If the event was sorted earlier, or if no ordinal is absent, the hole's ordinals are unknown. The new archive
+     * then gets a hole marker, which names only a range of ids.
      */
     private void hole(Excerpt next) {
         List<OrdinalRange> gone = next.entry().equals(next.key())
@@ -378,15 +404,16 @@ public final class ArchiveRebuild implements AutoCloseable {
     }
 
     /**
-     * Archives a hole that the counts don't reveal. Suppose that a server lost events which the copy has, and assigned
-     * their ordinals again. If a later part of the copy is missing, the ordinals may still add up. But the last
-     * waypoint then names an event that hasn't come. The hole's size is unknown, so it counts as one event.
+     * Archives a hole that the counts don't reveal. For example, the copy has the ordinals up to 80. The server then
+     * lost 76 to 80, and assigned these ordinals again to new events. The part of the copy with the new events is
+     * missing. The next waypoint counts 80 ordinals, as the new archive does. But its key names an event that hasn't
+     * come. The hole's size is unknown, so it counts as one lost event.
      *
      * @param next id of the event that is about to be added
      */
     private void uncountedHole(Position next) {
-        // The three conditions: the last totals name an event after our last one; no archived loss or hole covers that
-        // event; and it lies before the next event.
+        // `compared` is the event that the last totals name. It is missing if it lies between our last event and the
+        // next one. Write a hole marker for it, unless an archived loss or hole covers it already.
         if (compared.isAfter(last)
                 && compared.isAfter(Position.max(lostThrough, holeThrough))
                 && compared.isBefore(next)) {
@@ -396,6 +423,10 @@ public final class ArchiveRebuild implements AutoCloseable {
         }
     }
 
+    /**
+     * Adds an event to the current slice, after any hole that precedes it. Appends the slice first if the event doesn't
+     * fit.
+     */
     private void event(Excerpt excerpt) {
         if (holeThrough.isAfter(last)) {
             hole(excerpt);

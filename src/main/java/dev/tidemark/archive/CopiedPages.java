@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads pages from a copy of an archive, such as the tier's: the same events and gaps that the archive itself would
- * return. Blocks; one thread.
+ * return. The calls block; one thread.
  *
  * <p>A <i>block</i> is here a block of a segment: a run of excerpts that is stored and read as one
  * ({@link CopiedBlocks}). Only {@link #hasBlocks} means the compressed blocks of events.
@@ -143,6 +143,7 @@ public final class CopiedPages {
         boolean begun = false;
         while (address != null && !page.isDone()) {
             byte[] block = blocks.read(address);
+            // Only the first block can have excerpts before the range. Later blocks are read from their start.
             int from = block == null || begun ? 0 : offsetAfter(block, after);
             // The copy's very first excerpt is a waypoint that names the pruned events. The page must not report those
             // as missing.

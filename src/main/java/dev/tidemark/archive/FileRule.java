@@ -47,8 +47,8 @@ public final class FileRule {
 
     /**
      * The number of the roll file at the end of a copy, which is read from the text that {@link ArchiveCopy#end}
-     * returns. An archive is copied in batches, and this is the file in which the last batch began. {@link #NONE} if
-     * the text has no totals.
+     * returns. An archive is copied in parts, and this is the file in which the last part began. {@link #NONE} if the
+     * text has no totals.
      */
     public static int fileAt(String end) {
         ArchiveTotals totals = CleanClose.parse(end);

@@ -41,14 +41,14 @@ public final class LongFiles {
         this.bounds = bounds;
     }
 
-    /** Makes long files the default of a data directory that no earlier release has used. Blocks. */
+    /** Makes long files the default of a data directory that no earlier release has used. The call blocks. */
     public static void markNew(DataDirectory data) throws IOException {
         Disk.replace(
                 data.path().resolve(BY_DEFAULT), "In this directory, archive.file_bytes is 4MiB by default.\n", true);
     }
 
     /**
-     * The size of long files in a data directory; 0 for none. Blocks.
+     * The size of long files in a data directory; 0 for none. The call blocks.
      *
      * @param chosen {@code archive.file_bytes}: a size, 0 or {@link #DEFAULT}
      */
@@ -71,7 +71,7 @@ public final class LongFiles {
 
     /**
      * Raises the data directory's format, so that earlier releases refuse it. Must return before a file gets events of
-     * a later day. Blocks.
+     * a later day. The call blocks.
      */
     public void begin() throws IOException {
         if (data != null && !mayExist()) {

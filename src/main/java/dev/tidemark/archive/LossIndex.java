@@ -8,13 +8,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of the pages of an archive that have records of lost events. A record lies at the end of its gap, which may
- * be many events after the gap's start. So a read that ends inside a gap needs this index to find the record. The index
- * grows page by page, and skips the parts in which the archive's totals count no loss. Immutable.
+ * An index of the places in an archive that have records of lost events. Immutable.
+ *
+ * <p>A record may lie at the end of its gap, many events after the gap's start. For example, a gap reaches from id 10
+ * to 30, and its record follows event 25. A read that ends at id 20 must report that gap, but never meets the record.
+ * So the read asks {@link #across} for the later ranges with such a record, and reads only those.
+ *
+ * <p>{@link #above} begins an index, and each call of {@link #grown} extends it by one page of the archive. Parts in
+ * which the archive's count of lost events doesn't change are skipped.
  *
  * @param after the index begins above this position
  * @param through the index is complete up to here
- * @param later an index of a later part, which this one joins when it gets there
+ * @param pages the ranges that have a record of lost events, in ascending order
+ * @param later an existing index that begins at a higher position; null if there is none. When this index reaches that
+ *     position, the two are joined, so that nothing is read twice
  */
 public record LossIndex(
         Position after,
@@ -27,7 +34,10 @@ public record LossIndex(
     /** A range that fits into one page, and the lowest start of the gaps recorded in it. */
     public record Page(Position after, Position through, Position lowest) {}
 
-    /** An index that begins at or below a position, and uses what {@code known} has. */
+    /**
+     * Returns an index that begins at or below a position. That is {@code known} if it does, and otherwise a new, empty
+     * index that will grow towards {@code known}.
+     */
     public static LossIndex above(Position position, @Nullable LossIndex known) {
         return known == null || position.isBefore(known.after)
                 ? new LossIndex(position, position, List.of(), known)
@@ -36,14 +46,14 @@ public record LossIndex(
 
     /**
      * Reads one more page of the archive, and returns the longer index. The index grows at most up to
-     * {@code watermark}. Blocks.
+     * {@code watermark}. The call blocks.
      */
     public LossIndex grown(ArchiveReader archive, Position watermark) {
         Position end = later == null ? watermark : later.after;
         ArchivePage page = archive.read(through, end, PAGE_EVENTS, PAGE_BYTES);
-        // `last` is the position up to which the page covers the archive. A page that reports more normally ends with
-        // its last event. But a page without events can end early too, where the tier's share of the archive ends. Then
-        // take the end of its gaps, and advance by at least one position.
+        // `last` is the position up to which the page covers the archive. That is `end` if no more follows, and
+        // otherwise usually the page's last event. But a page without events can report more too: a page from the tier
+        // stops where the local files begin. Then take the end of its gaps, and advance by at least one position.
         Position last = !page.more()
                 ? end
                 : page.events().count() > 0

@@ -45,7 +45,7 @@ public final class OpenArchives {
         return new OpenArchives(maxFor(descriptors, Runtime.getRuntime().maxMemory()));
     }
 
-    /** Archives get the fifth of the descriptors that connections leave, and a sixteenth of the heap. */
+    /** Open archives may use a fifth of the process's file descriptors, and a sixteenth of its heap. */
     static int maxFor(long descriptors, long heapBytes) {
         long borne = Math.min(descriptors / 5 / DESCRIPTORS_EACH, heapBytes / 16 / HEAP_BYTES_EACH);
         return (int) Math.max(MIN, Math.min(MAX, borne));
@@ -79,6 +79,7 @@ public final class OpenArchives {
         List<StreamArchive> unused = new ArrayList<>();
         synchronized (open) {
             for (var entry : open.entrySet()) {
+                // setValue() resets the flag, and returns its old value.
                 if (among.test(entry.getKey()) && !entry.setValue(false)) {
                     unused.add(entry.getKey());
                 }

@@ -25,7 +25,7 @@ import java.util.List;
  *   5 forget  the file {@code renamed} is removed
  * </pre>
  *
- * <p>If the process is killed after step 1, the next start finishes the rest. Blocks; one thread.
+ * <p>If the process is killed after step 1, the next start finishes the rest. The calls block; one thread.
  */
 final class Renaming {
     static final String MARKER = "renamed";

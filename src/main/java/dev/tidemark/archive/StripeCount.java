@@ -3,11 +3,11 @@ package dev.tidemark.archive;
 import dev.tidemark.event.id.OrdinalRange;
 
 /**
- * The ordinals of one stripe that an archive accounts for. They are counted one by one as they are archived, so that their number can be
- * compared with the highest of them. Pruned files still count.
+ * The ordinals of one stripe that an archive accounts for. They are counted one by one as they are archived, so that
+ * their number can be compared with the highest of them. Pruned files still count.
  *
  * @param lastOrdinal the highest one; 0 if there is none
- * @param uncounted ordinals archived before there were counts
+ * @param uncounted ordinals that were archived in an older format, which stored only the highest ordinal
  * @param events archived events
  * @param lost events announced as lost; a loss of unknown number counts as one
  * @param voided ordinals that never had an event: those of refused appends, and the rest of a loss of unknown number

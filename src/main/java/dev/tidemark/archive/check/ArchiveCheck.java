@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Checks the archive of one stream from its first file to its last. Each {@link #next} checks a bounded part, in memory
  * that doesn't grow with the archive. The check verifies each excerpt's CRC, that ids rise, and that every ordinal is
  * accounted for. Each file must continue the previous one, which reveals missing and swapped files, and those of other
- * streams. The check never writes, and doesn't use the queue library, which could write or repair. Blocks; one thread
- * at a time. Other threads may append meanwhile.
+ * streams. The check never writes, and doesn't use the queue library, which could write or repair. The calls block; one
+ * thread at a time. Other threads may append meanwhile.
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. A file's <i>start</i> is its header and first waypoint.
  * It has two cycles: {@code cycle()} from the file's name, and {@code content()} from the waypoint. They differ if the

@@ -19,16 +19,30 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Judges each excerpt that {@link ArchiveCheck} reads by the ones before it. Each file starts with a waypoint, which says what was archived
- * before the file. If that differs from the count so far, events are missing, or there are too many, or the file belongs to another stream.
- * The count then goes on from the waypoint, so that each fault is found only once.
+ * Judges the excerpts that {@link ArchiveCheck} reads from one archive, and reports each fault as a {@link Finding}.
  *
- * <p>A check must not share the mistakes of those who write and read archives. So it has its own rules, its own way through the files
- * ({@link RollFileScan}) and its own count of ordinals ({@link CheckedOrdinals}).
+ * <p>This class keeps its own count of events and ordinals. Each waypoint says how many events were archived before it,
+ * and which was the last. A file's first waypoint also names the previous file. For example, this class has counted 80
+ * events, and the next file's waypoint says 100. Then 20 events are missing, or one of the two files doesn't belong
+ * here. After the finding, the count continues from 100, so that each fault is reported only once.
  *
- * <p>A <i>cycle</i> is the number of a roll file's day or hour. The <i>verified</i> part of an archive is known to have
- * been intact and fsynced ({@link VerifiedEnd}); the messages call it proven. A fault there is damage. A later fault
- * may be an unfinished write, and is only a note.
+ * <p>The calls come in this order:
+ *
+ * <ol>
+ *   <li>{@link #pruned}, {@link #unusable} and {@link #files} describe the folder.
+ *   <li>For each usable file, oldest first: {@link #begin}, then {@link #excerpt} or {@link #damaged(RollFileScan)} for
+ *       each result of the scan, and then {@link #endOfFile}. After an I/O error, {@link #unreadable} ends the file.
+ *   <li>{@link #end} checks that the archive doesn't end too early.
+ * </ol>
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. A file has two: {@link Start#cycle} from its name, and
+ * {@link Start#content} from its first excerpts. They differ only if the file was renamed.
+ *
+ * <p>The <i>verified</i> part of an archive is known to have been intact and fsynced ({@link VerifiedEnd}); the
+ * messages call it proven. A fault there is damage. A later fault may be an unfinished write, and is only a note.
+ *
+ * <p>A check must not share the bugs of the code that writes and reads archives. So it has its own rules, its own
+ * reader ({@link RollFileScan}) and its own count of ordinals ({@link CheckedOrdinals}).
  */
 public final class CheckRules {
     /** Maximum number of findings of one kind that are reported for one file; the rest are only counted. */
@@ -38,6 +52,7 @@ public final class CheckRules {
     private final VerifiedEnd verified;
     private final Consumer<Finding> findings;
 
+    /** The ordinals that have come so far, by stripe. */
     private final Map<Integer, CheckedOrdinals> ordinals = new TreeMap<>();
 
     /** Number of findings of each kind in the current file. */
@@ -46,10 +61,14 @@ public final class CheckRules {
     /** Cycles of the files that can't be scanned at all. */
     private final Set<Integer> unusable = new HashSet<>();
 
-    /** Cycles that the usable files belong to. */
+    /**
+     * The content cycles of all usable files. A waypoint that names any other predecessor reveals a file that is gone.
+     */
     private Set<Integer> there = Set.of();
 
+    /** The totals of the pruned files. All files with a lower cycle than {@code pruned.cycle} were pruned. */
     private ArchiveTotals pruned = new ArchiveTotals();
+    /** The highest cycle in {@link #there}. */
     private int newest = RollFiles.NONE;
 
     /** The oldest event. */
@@ -58,23 +77,25 @@ public final class CheckRules {
     Position last = Position.ZERO;
     /** Number of events that were read. */
     long eventsRead;
-    /** Number of events ever archived, up to here. */
-    private long events;
     /**
-     * Cycles of the previous file: the one that its content belongs to, and the one in its name. {@link RollFiles#NONE}
-     * before the first file.
+     * Number of events ever archived up to the current excerpt, including pruned ones. Waypoints are compared with
+     * this.
      */
+    private long events;
+    /** The content cycle of the previous file; {@link RollFiles#NONE} before the first file. */
     private int before = RollFiles.NONE;
 
+    /** The cycle in the previous file's name, for findings about that file. */
     private int beforeName = RollFiles.NONE;
     /**
-     * True if the previous file didn't continue the one before it. Either of those two may be the wrong file. If the
-     * current file doesn't continue the previous one either, the previous one is blamed.
+     * True if the previous file didn't fit the one before it. For example, of the files A, B and C, the waypoint of B
+     * doesn't fit A. Either A or B may be the wrong file. If the waypoint of C doesn't fit B either, B is blamed.
      */
-    private boolean beforeDoubted;
+    private boolean isPreviousSuspect;
     /**
-     * A lower bound for the excerpts since the last waypoint that couldn't be read. So many events may be missing from
-     * the count without a further finding. With {@link #hasBlocks}, any damage explains any number.
+     * The number of events that the next waypoint may count beyond {@link #events} without a further finding. It grows
+     * with each damaged or repeated excerpt, which is already reported, and may have replaced an event. With
+     * {@link #hasBlocks}, any value above 0 excuses any number of events.
      */
     private long damagedSinceWaypoint;
     /** True if a damaged excerpt may have been a block, with any number of events. */
@@ -93,7 +114,10 @@ public final class CheckRules {
     /** True if the current file has the same cycle's content as the previous one. */
     private boolean isDuplicateFile;
 
-    /** True if no further event is reported for being later than the file's name. A long file has such events. */
+    /**
+     * True to suppress the finding that an event is later than the day or hour in the file's name. That finding is
+     * reported at most once for each file.
+     */
     private boolean outOfRangeReported;
 
     CheckRules(ArchiveFolder folder, VerifiedEnd verified, Consumer<Finding> findings) {
@@ -110,7 +134,7 @@ public final class CheckRules {
         return folder.idText(position);
     }
 
-    /** Sets the totals of everything that was pruned. Older files may be missing. */
+    /** Sets the totals of everything that was pruned. Files that these totals cover aren't reported as missing. */
     void pruned(ArchiveTotals before) {
         pruned = before;
     }
@@ -150,7 +174,9 @@ public final class CheckRules {
     }
 
     /**
-     * @param contents cycles that the usable files belong to
+     * Sets the list of usable files.
+     *
+     * @param contents their content cycles
      * @param newestCycle the newest of these cycles; {@link RollFiles#NONE} if there is none
      */
     void files(Set<Integer> contents, int newestCycle) {
@@ -179,9 +205,10 @@ public final class CheckRules {
         outOfRangeReported =
                 start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
         firstUnverified = Long.MAX_VALUE;
-        // Only the newest file of a stopped server can have an unverified end. That begins after the clean stop's end
-        // if the marker names this file, and otherwise where an fsync may be lacking. A long file's earlier days were
-        // fsynced in any case.
+        // Only the newest file of a stopped server can have an unverified end. If the marker of the last clean stop
+        // names this file, the unverified part begins after the marker's end. Otherwise it begins with the first
+        // excerpt that may lack its fsync. In a long file, it begins no earlier than the newest day, because each day
+        // begins with an fsync.
         if (start.content() == newest && verified.by() != VerifiedEnd.By.SERVER) {
             boolean marked = verified.cycle() == newest;
             firstUnverified = Math.max(marked ? verified.count() : unforced.first(), newestDay.first());
@@ -245,7 +272,7 @@ public final class CheckRules {
     void unreadable(String trouble) {
         report(Kind.UNREADABLE, file.cycle(), last, trouble);
         hole = true;
-        // Any number of excerpts may be missing. Half the range leaves room for counting on.
+        // Any number of excerpts may be missing. Use half of the maximum, so that later additions can't overflow.
         damagedSinceWaypoint = Long.MAX_VALUE / 2;
         passed();
     }
@@ -268,6 +295,7 @@ public final class CheckRules {
 
     // ---- excerpts
 
+    /** Reports the damaged excerpts that the scan has just passed. */
     void damaged(RollFileScan scan) {
         long count = scan.next - scan.number;
         String which = count == 1
@@ -287,6 +315,7 @@ public final class CheckRules {
         reportHere(isVerified ? Kind.DAMAGED : Kind.NOTE, number, last, what + where + more);
     }
 
+    /** Judges the intact excerpt that the scan has just read. */
     void excerpt(RollFileScan scan) {
         Excerpt excerpt = scan.excerpt;
         if (isDuplicateFile) {
@@ -306,7 +335,8 @@ public final class CheckRules {
             damaged(
                     scan.number,
                     "excerpt " + scan.number + " stands for damage in the file that this one was copied from");
-            // The hole may have held any number of events, as a damaged block may.
+            // This special waypoint stands for unreadable excerpts, which a rewrite or a restore has left out. They may
+            // have held any number of events, as a damaged block may.
             hasBlocks = true;
             events = Math.max(events, excerpt.eventsBefore());
             last = Position.max(last, excerpt.key());
@@ -380,13 +410,13 @@ public final class CheckRules {
         }
         boolean known = waypoint.compareKey(last) == 0 && waypoint.eventsBefore() == events;
         if (repeated) {
-            // An event was repeated, perhaps in the place of others. Report their ordinals now, because adopting the
-            // waypoint's totals below would excuse them.
+            // An event was repeated, and may have overwritten other events. Report the missing ordinals now, because
+            // the step below would excuse all ordinals up to the waypoint.
             missingOrdinals(true);
             repeated = false;
         }
-        // The waypoint disagrees with our count, which is reported or explained by now. Continue from its totals, so
-        // that the same fault isn't found again.
+        // If the waypoint disagrees with our count, the difference is reported by now, or explained by damage. Continue
+        // from the waypoint's totals, and excuse its ordinals (doubt()), so that the same fault isn't found again.
         if (!known) {
             waypoint.stripesBefore().forEach((stripe, count) -> of(stripe).doubt(count.lastOrdinal()));
             last = Position.max(last, waypoint.key());
@@ -421,27 +451,28 @@ public final class CheckRules {
         int expected = waypoint.fileBefore();
         long lost = Math.max(0, waypoint.eventsBefore() - events);
         String lostEvents = lost + " events behind " + id(last) + ", up to " + id(waypoint.key());
-        // `continues` is true if the waypoint names the previous file as its predecessor. `isShort` is true if it also
-        // counts more events than that file had.
+        // `expected` is the cycle of the file that the waypoint names as its predecessor. `continues` is true if that
+        // is the previous file of this check. `isShort` is true if the waypoint also counts more events than we have,
+        // so that the previous file seems to lack its end.
         boolean continues = expected == before;
         boolean isShort = continues && waypoint.compareKey(last) >= 0 && lost > 0;
         if (before == RollFiles.NONE) {
             oldest(waypoint, expected);
         } else if (!continues && expected < pruned.cycle) {
             // The predecessor was pruned, so the two files needn't fit together.
-            beforeDoubted = false;
+            isPreviousSuspect = false;
         } else if (!continues && expected != RollFiles.NONE && !there.contains(expected)) {
             // The predecessor is missing, or unusable.
             report(Kind.MISSING, expected, last, missing(expected) + ": " + lostEvents);
         } else if (continues && waypoint.compareKey(last) == 0 && !isMiscounted(waypoint)) {
             // The usual case: the same file, the same last event, and the same count.
-            beforeDoubted = false;
+            isPreviousSuspect = false;
         } else if (isShort && damagedSinceWaypoint > 0) {
             // The damage is already reported, and explains the missing events.
             return;
-        } else if (beforeDoubted) {
+        } else if (isPreviousSuspect) {
             // The previous file fits neither of its neighbours, so it is the wrong one.
-            beforeDoubted = false;
+            isPreviousSuspect = false;
             String what = " either: it is another stream's, another generation's or an old copy";
             report(Kind.SWAPPED, beforeName, Position.ZERO, "isn't continued by " + name(file.cycle()) + what);
         } else if (isShort) {
@@ -449,7 +480,7 @@ public final class CheckRules {
             report(Kind.MISSING, beforeName, last, "lacks its end: " + lostEvents + says);
         } else {
             // The two files don't fit together, and either may be wrong. The next file will show which.
-            beforeDoubted = true;
+            isPreviousSuspect = true;
             String what = ": it is written behind " + waypoint.eventsBefore() + " events, the last one "
                     + id(waypoint.key()) + "; there are " + events + " up to " + id(last);
             reportHere(Kind.SWAPPED, 0, last, "doesn't continue " + name(beforeName) + what);

@@ -17,7 +17,13 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Lists an archive's folder, and reads the start of each roll file. Nothing is written. Blocking. */
+/**
+ * Lists an archive's folder, and reads the <i>start</i> of each roll file: its header and first excerpts. Nothing is
+ * written. The calls block.
+ *
+ * <p>A <i>cycle</i> is the number of a file's day or hour. A file is <i>put aside</i> by renaming it, so that it is
+ * kept but not read.
+ */
 final class CheckedFiles {
     /** Number of excerpts in which the first event is searched for; producers' checkpoints may stand before it. */
     private static final int FIRST_EVENT_WITHIN = 512;
@@ -126,7 +132,8 @@ final class CheckedFiles {
             } else if (found == RollFileScan.Found.EXCERPT && excerpt.hasEvents()) {
                 // Files of older formats don't store their cycle, so derive it from their events.
                 content = folder.rule().idsTellTime() ? folder.files().cycleOf(excerpt.key()) : cycle;
-                // Damage may have taken the first days of a long file.
+                // If the start of a long file is damaged, the first readable event may be of a later day than the
+                // file's name. That doesn't show that the file was renamed.
                 boolean mayBeLong =
                         folder.rule().allowsLongFiles() && scan.header.spacing() == RollFileHeader.SPACING_OF_BLOCKS;
                 content = lacksStart && mayBeLong ? Math.min(content, cycle) : content;

@@ -8,14 +8,23 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Collects the ordinals of one stripe that an archive accounts for, excerpt by excerpt. If order isn't final on arrival, ordinals come in
- * any order. But once the last id has reached an event's entry id, everything that arrived before that event must have come. Only ordinals
- * ahead of that are held, no more than an acceptance window has.
+ * Finds the missing and duplicate ordinals of one stripe, while a check reads the archive in the order of ids. An
+ * ordinal is <i>accounted for</i> once its event has come, or a record that it is lost or void.
  *
- * <p>It doesn't use {@link dev.tidemark.event.id.OrdinalSet}, with which the fold counts, so that a check doesn't share its mistakes.
+ * <p>Usually ordinals come in order, so ordinal 7 after 5 shows that 6 is missing. But ordinals are assigned on
+ * arrival, and an acceptance window sorts events by their own time. So 6 may still come after 7. An event's entry id
+ * has its time of arrival, and no event's id lies above its entry id. So once the ids have passed the entry id of 7,
+ * ordinal 6 must have come.
+ *
+ * <p>For example, the ordinals 1 to 5, 7 and 8 have come, and the ids have passed the entry id of 7. Then
+ * {@link #through} is 5, {@link #above} has the run from 7 to 8, and {@link #arrived} is 7. {@link #takeMissing}
+ * returns 6.
+ *
+ * <p>This class doesn't use {@link dev.tidemark.event.id.OrdinalSet}, with which the fold counts, so that a check
+ * doesn't share its bugs.
  */
 final class CheckedOrdinals {
-    /** Width of the time slots in which entries ahead of the last id are grouped. */
+    /** The width of the time slots of {@link #ahead}. Slots keep that map small. */
     private static final long BUCKET_MS = 1_000;
 
     /** All ordinals up to this one are accounted for. */
@@ -29,7 +38,10 @@ final class CheckedOrdinals {
     private long arrived;
     /** Runs of ordinals accounted for above {@link #through}: first to last. */
     private final TreeMap<Long, Long> above = new TreeMap<>();
-    /** Highest ordinal of the entries ahead of the last id, by the end of the second in which they arrived. */
+    /**
+     * The events whose entry ids lie above the last id that was read. Maps the end of each second of arrival to the
+     * highest ordinal of that second. When the ids reach that time, the ordinal raises {@link #arrived}.
+     */
     private final TreeMap<Long, Long> ahead = new TreeMap<>();
 
     /** Adds an event's ordinal. Returns false if it is a duplicate. */
@@ -100,7 +112,10 @@ final class CheckedOrdinals {
         return before != null && before.getValue() >= ordinal;
     }
 
-    /** Treats all missing ordinals up to {@code ordinal} as explained by damage that was found. */
+    /**
+     * Excuses all missing ordinals up to {@code ordinal}, because damage that is already reported may have held them.
+     * They are neither reported as missing, nor as duplicates if they still come.
+     */
     void doubt(long ordinal) {
         if (ordinal > through) {
             account(through + 1, ordinal);

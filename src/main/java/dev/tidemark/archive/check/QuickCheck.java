@@ -17,9 +17,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cheap check of an archive's folder. It reads only the <i>head</i> of each file: its header and first waypoint. That
- * waypoint names the previous file, which reveals missing files. A <i>cycle</i> is the number of a file's day or hour.
- * A check continues where the last one ended, as long as the older files are the same. Blocks.
+ * A cheap check of an archive's folder for missing and unusable roll files. The calls block.
+ *
+ * <p>The check reads only the <i>head</i> of each file: its header and first waypoint. That waypoint names the previous
+ * file. For example, the folder has files for Monday and Wednesday. If Wednesday's waypoint names Monday, the stream
+ * had no file for Tuesday. If it names Tuesday, that file is missing.
+ *
+ * <p>The check is repeated from time to time, and each run gets the {@link Result} of the previous one:
+ *
+ * <ul>
+ *   <li>If the folder hasn't changed, nothing is read.
+ *   <li>If only newer files were added, or the {@link HeadBudget} ran out last time, the run reads just the remaining
+ *       heads.
+ *   <li>If older files were added or removed, or the previous run has finished with faults, the run starts over.
+ * </ul>
+ *
+ * <p>A <i>cycle</i> is the number of a file's day or hour. Only the files up to the {@link VerifiedEnd} are judged,
+ * which is the end that the running server has published, or else that of the last clean stop.
  */
 public final class QuickCheck {
     private final ArchiveFolder folder;
@@ -36,7 +50,7 @@ public final class QuickCheck {
      * @param usable cycle of the newest usable file among those, or {@link RollFiles#NONE}
      * @param hasFaults true if files are missing or unusable
      * @param isUnfinished true if the budget ran out before the last file
-     * @param ends sum of the offsets at which the files up to {@code through} end
+     * @param ends the bytes that the files up to {@code through} hold, each counted up to its last excerpt
      * @param bytes the folder's size on disk, as far as the heads that were read show it
      */
     public record Result(
@@ -101,7 +115,8 @@ public final class QuickCheck {
         if (!wrong.isEmpty() && verifiedBy(views.get()).cycle() != verified.cycle()) {
             return Result.NONE;
         }
-        // The predicate selects the files that this check has examined and that exist.
+        // Add the new faults, and drop the earlier ones that have ended. A fault can end only if this run has examined
+        // its file, and the file exists. The predicate tests that.
         faults.quickChecked(
                 stream,
                 wrong,
@@ -113,7 +128,7 @@ public final class QuickCheck {
         return Arrays.stream(cycles).filter(cycle -> cycle <= through).reduce(0, (hash, cycle) -> 31 * hash + cycle);
     }
 
-    /** True if a file was examined between two results. */
+    /** True if a file's cycle lies in the range of the run that began after {@code from}, and returned {@code to}. */
     private boolean isBetween(Result from, String file, Result to) {
         int cycle = folder.files().cycleOf(file);
         return cycle > from.through && (cycle <= to.through || !to.isUnfinished);
@@ -158,12 +173,14 @@ public final class QuickCheck {
         long unjudged = newest > verified.cycle() && read == unread.length && budget.take()
                 ? files.start(newest).bytes()
                 : 0;
-        // No later file names the verified end's file, so check for that one directly.
+        // A missing file usually shows in the next file's waypoint. The file of the verified end has no judged file
+        // after it, so look for that one directly.
         if (verified.cycle() != RollFiles.NONE && Arrays.binarySearch(cycles, verified.cycle()) < 0) {
             String held = ": it held events up to " + folder.idText(verified.last());
             wrong.putIfAbsent(name(verified.cycle()), gone(verified.cycle()) + held);
         }
         int through = read == 0 ? from.through : unread[read - 1];
+        // The number of files whose sizes are known: those up to `through`, plus one if the unjudged file was measured.
         long counted = Arrays.stream(cycles).filter(cycle -> cycle <= through).count() + Long.signum(unjudged);
         boolean hasFaults = from.hasFaults || !wrong.isEmpty();
         return new Result(

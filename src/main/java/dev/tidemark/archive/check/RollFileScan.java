@@ -13,15 +13,25 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * Reads a roll file from its first byte to its last excerpt, without the queue library and without ever writing. Nothing is mapped, nothing
- * is waited for, and no table is made. So a scan may run on files of a stopped server, on a copy that can't be written, and beside a server
- * that appends. Where the chain of lengths breaks, the scan continues at the next excerpt that the file's index knows, as readers do. One
- * thread.
+ * Reads the excerpts of one roll file in order, for a check. One thread.
  *
- * <p>It has nothing in common with {@link ExcerptReader}, so that a check doesn't share a reader's mistakes.
+ * <p>Chronicle Queue, the <i>queue library</i>, has written the file. It puts a 4-byte <i>word</i> before each item,
+ * with the item's length and two flags. Each length leads to the next word, so the words form a <i>chain</i>:
  *
- * <p>The queue library is Chronicle Queue. It writes a 4-byte word with a length before each excerpt, so these words
- * form a chain. The file's <i>index</i> has the offset of every n-th excerpt, in pages that lie between the excerpts.
+ * <pre>
+ *   word header | word index page | word excerpt 0 | word excerpt 1 | ... | end mark, or zeros
+ * </pre>
+ *
+ * <p>The <i>end mark</i> is a special word that closes a file when the next file begins. The <i>index</i> has the
+ * offset of every n-th excerpt, where n is the file's spacing. Further pages of the index lie between the excerpts.
+ *
+ * <p>{@link #read} follows the chain. A damaged word breaks it. The scan then continues at the next good excerpt that
+ * the index knows, as readers do, and reports those in between as damaged. For example, with a spacing of 16, a break
+ * at excerpt 20 costs the excerpts 20 to 31.
+ *
+ * <p>The scan uses ordinary file reads, not the library, which maps files, waits for unfinished ones, and writes
+ * metadata. So it can run on the files of a stopped server, on a read-only copy, and beside a server that appends. It
+ * also shares no code with {@link ExcerptReader}, so that a check doesn't share a reader's bugs.
  */
 final class RollFileScan implements AutoCloseable {
     /** Results of a read. */
@@ -34,10 +44,12 @@ final class RollFileScan implements AutoCloseable {
         END
     }
 
+    // The parts of a word: a flag for an item that is still being written, a flag for the library's own data (header
+    // and index), and the length.
     private static final int NOT_COMPLETE = 0x8000_0000;
     private static final int META_DATA = 0x4000_0000;
     private static final int LENGTH_MASK = 0x3fff_ffff;
-    /** Size of the first read. Most scans end at a file's first event. */
+    /** The first size of {@link #window}. It is small, because most scans end at a file's first event. */
     private static final int WINDOW_BYTES_MIN = 1 << 13;
 
     private static final int WINDOW_BYTES = 1 << 20;
@@ -45,8 +57,11 @@ final class RollFileScan implements AutoCloseable {
 
     private final FileChannel channel;
     private final int excerptBytesMax;
+    /** The buffer of {@link #isGood}, so that a look ahead doesn't overwrite {@link #excerpt}. */
     private final Excerpt peeked = new Excerpt();
+    /** The read buffer, with the file's bytes from the offset {@link #windowAt} on. */
     private ByteBuffer window = window(WINDOW_BYTES_MIN);
+
     private long size;
     private long windowAt;
 
@@ -65,7 +80,7 @@ final class RollFileScan implements AutoCloseable {
     long at;
     /** Description of the last fault. */
     String trouble = "";
-    /** True, at the end, if the file continues after the part that could be reached. */
+    /** After {@link Found#END}: true if the file's header names a later excerpt, which the scan couldn't reach. */
     boolean cutShort;
     /** Number of index entries that don't lead to their excerpt. */
     long wrongOffsets;
@@ -88,6 +103,7 @@ final class RollFileScan implements AutoCloseable {
         }
     }
 
+    /** Reads the next excerpt, or passes the next run of damaged ones. */
     Found read() throws IOException {
         while (true) {
             at = align(at);
@@ -119,11 +135,17 @@ final class RollFileScan implements AutoCloseable {
     }
 
     /**
-     * The lowest number from which the excerpts before the last entry of the index span no more than a distance; see
-     * {@link Excerpt#span}. Something unreadable counts as 1. Leaves the scan anywhere.
+     * Steps back by a distance from the last excerpt that the index knows, and returns the number of the excerpt there;
+     * 0 if the file is shorter. A block counts as its number of events, and any other excerpt as 1, also an unreadable
+     * one. For example, the index ends at excerpt 64, and each block has 100 events. A distance of 1,000 then leads to
+     * excerpt 54.
+     *
+     * <p>This moves the scan, so {@link #read} can't be used afterwards.
      */
     long beforeLastKnown(int distance) throws IOException {
         long left = distance;
+        // Excerpts can only be read forward. So go back one index entry at a time, read the group of excerpts from
+        // `low` to below `high`, and subtract their spans from the newest down.
         for (long high = header.lastKnown(); high > 0; high -= header.spacing()) {
             long low = high - header.spacing();
             int[] spans = new int[header.spacing()];
@@ -145,9 +167,10 @@ final class RollFileScan implements AutoCloseable {
         return 0;
     }
 
+    /** Reads the excerpt whose word lies at {@link #at}. */
     private Found excerpt(int length) throws IOException {
-        // The index has an entry for this excerpt, so compare the two. If the index leads to a good excerpt further on,
-        // the chain of lengths has gone astray. Any other difference is a fault of the index.
+        // If the index has an entry for this excerpt, compare its offset with ours. If the index points to a good
+        // excerpt further on, a damaged length has misled the scan. Any other difference is a fault of the index.
         if (next % header.spacing() == 0 && next > 0) {
             long known = header.offsetOf(next);
             if (known > at && isGood(known)) {
@@ -173,7 +196,12 @@ final class RollFileScan implements AutoCloseable {
         return Found.DAMAGED;
     }
 
-    /** Handles a break of the chain at {@link #at}: the file ends there, or the index leads on. */
+    /**
+     * Handles a break of the chain at {@link #at}. Moves to the next good excerpt that the index knows, and returns
+     * {@link Found#DAMAGED}. If there is none, returns {@link Found#END}. Every file ends this way, also an intact one.
+     *
+     * @param reason describes the break; empty at an end mark
+     */
     private Found breaks(String reason) throws IOException {
         long last = header.lastKnown();
         for (long candidate = (next / header.spacing() + 1) * header.spacing();
@@ -194,7 +222,7 @@ final class RollFileScan implements AutoCloseable {
         return Found.END;
     }
 
-    /** True if a good excerpt stands there. */
+    /** True if an intact excerpt lies at a file offset. */
     private boolean isGood(long there) throws IOException {
         if (there + 4 > size) {
             return false;
@@ -241,7 +269,7 @@ final class RollFileScan implements AutoCloseable {
         if (there >= windowAt && there + length <= windowAt + window.limit()) {
             return;
         }
-        // A jump over the index keeps the buffer's size. A sequential read grows the buffer.
+        // Grow the buffer if this read continues the previous one. After a jump, the buffer keeps its size.
         boolean goesOn = there >= windowAt && there <= windowAt + window.limit() && window.limit() > 0;
         int wanted = goesOn ? WINDOW_GROWTH * window.capacity() : window.capacity();
         if (window.capacity() < Math.max(length, Math.min(wanted, WINDOW_BYTES))) {

@@ -17,7 +17,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads one page of events from an archive, forward or in reverse. One thread. */
+/**
+ * Reads one page of events from an archive, forward or in reverse. One thread.
+ *
+ * <p>The {@link ReaderLease} is this read's access to the files. A file is known by its index in the lease's list, or
+ * by its <i>cycle</i>, the number of its day or hour. A {@link Sieve} is a search's filter.
+ */
 final class ArchiveRead {
     private static final int EVENTS_AT_FIRST = 1_024;
     private static final int SLAB_AT_FIRST = 64 << 10;
@@ -26,9 +31,10 @@ final class ArchiveRead {
     private final Generation generation;
     private final int stripe;
 
-    /** Initial capacity of a page, in events and in bytes. */
+    /** The number of events for which a page's buffers are first allocated. */
     private int eventsAtFirst = EVENTS_AT_FIRST;
 
+    /** The initial size in bytes of a page's <i>slab</i>, the one array that holds the JSON of all its events. */
     private int slabAtFirst = SLAB_AT_FIRST;
 
     /** @param stripe stripe of the page's chunk; -1 if the stream has several */
@@ -91,8 +97,8 @@ final class ArchiveRead {
     }
 
     /**
-     * Widens each damaged range up to the readable events on both sides. Omits ranges before the newest file, because
-     * only that file is repaired.
+     * Widens each damaged range up to the readable events on both sides, because a page reports only its own share of a
+     * hole. Omits ranges before the newest file, because only that file is repaired.
      */
     List<Gap> widened(List<Gap> damaged) {
         Position fileStart = lease.lastBefore(lease.files() - 1);
@@ -121,10 +127,10 @@ final class ArchiveRead {
     private void search(PageStart start, Position before) {
         ExcerptReader reader = lease.reader();
         ExcerptAddress following = new ArchiveSearch(lease).firstAbove(before.previous());
-        // The next excerpt with events may be a block that begins before the position.
         long count = lease.count(lease.fileOf(following.cycle()));
-        // `following` is the first excerpt beyond the range. But a block's key is its last id, so the next block may
-        // begin inside the range. The search must then include that block.
+        // `following` is the first excerpt beyond the range. But the search sorts a block by its last id, so the next
+        // block may still begin inside the range. The first group must then include that block. `high` is the number
+        // after the group's last excerpt.
         boolean straddles = reader.find(following.cycle(), following.index(), count, Excerpt::hasEvents)
                 && reader.excerpt().firstKey().isBefore(before);
         long high = straddles ? reader.number() + 1 : following.index();

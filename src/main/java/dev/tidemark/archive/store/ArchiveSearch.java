@@ -37,6 +37,7 @@ public final class ArchiveSearch {
      * If the event isn't the last of its block, the read starts with the block.
      */
     public ExcerptAddress startAfter(Position after) {
+        // Most reads continue an earlier one, whose end address is cached.
         ExcerptAddress hint = lease.marks().addressAfter(after);
         if (hint != null) {
             return hint;
@@ -110,8 +111,12 @@ public final class ArchiveSearch {
     }
 
     /**
-     * Reads the first readable excerpt from {@code start} up to {@code high}, and returns its number; negative if there
-     * is none. After a long hole, any excerpt with a key at or below {@code after} will do.
+     * Finds a readable excerpt that the binary search can probe instead of excerpt {@code start}. Returns its number,
+     * below {@code high}, and leaves it in the reader; negative if none is found.
+     *
+     * <p>Usually this is the first readable excerpt. A long hole is crossed with the file's index instead, which may
+     * skip readable excerpts. That does no harm if the key after the jump is at or below {@code after}, because the
+     * search then continues above that excerpt anyway.
      */
     private long readable(int cycle, long start, long high, Position after) {
         long near = firstReadable(cycle, start, Math.min(high, start + SPACING + 1));
@@ -122,7 +127,8 @@ public final class ArchiveSearch {
         if (afterHole >= 0 && reader.excerpt().compareKey(after) <= 0) {
             return afterHole;
         }
-        // The jump may have passed over readable excerpts.
+        // The jump has failed, or has landed above `after`. It may have passed over the wanted excerpt, so try the
+        // skipped ones one by one.
         long end = afterHole < 0 ? high : afterHole;
         return firstReadable(cycle, start + SPACING + 1, Math.min(end, start + HOLE_STEPS_MAX));
     }
@@ -138,9 +144,9 @@ public final class ArchiveSearch {
 
     /**
      * The number in {@code [low, high)} that ends in the most zero bits, not counting {@code low} unless it is the only
-     * one. For 100 and 200, that is 128. A binary search that splits there needs no more steps than one that takes the
-     * middle. But all searches probe the same excerpts, however the file grows, so their keys can be cached. Most of
-     * these excerpts are in the queue library's index, so they are reached without a scan.
+     * one. For 100 and 200, that is 128, or 10000000 in binary. A binary search that splits there needs no more steps
+     * than one that takes the middle. But all searches probe the same excerpts, however the file grows, so their keys
+     * can be cached. Most of these excerpts are in the queue library's index, so they are reached without a scan.
      */
     public static long roundest(long low, long high) {
         long last = high - 1;

@@ -19,6 +19,8 @@ import java.util.List;
  * <p>The copy is used only if it is complete, because a partial repair would hide the rest of the gap. Complete means
  * that each waypoint, and the file's end, agree with the totals of the excerpts before them. Every excerpt keeps its
  * number, because readers cache numbers. If the events need fewer excerpts than the hole had, waypoints fill the rest.
+ * For example, the excerpts 5 to 7 are unreadable, and their events fit into one block. The copy then has that block as
+ * excerpt 5, and waypoints as 6 and 7.
  */
 final class FileRepair {
     /** Receives the excerpts of the copy. */
@@ -33,6 +35,7 @@ final class FileRepair {
     private final boolean blocks;
     private final ExcerptCodec codec = new ExcerptCodec();
     private final Excerpt written = new Excerpt();
+    /** The counts of the copy so far: its excerpts, its last event, and the ordinals of each stripe. */
     private final ArchiveTotals totals = new ArchiveTotals();
 
     /**

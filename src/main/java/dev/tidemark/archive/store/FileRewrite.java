@@ -23,6 +23,10 @@ import java.util.function.BooleanSupplier;
 /**
  * Replaces a roll file with a new one, which holds either the file's trusted prefix or its repaired content. The new
  * file is written in a temporary directory, fsynced, and then renamed.
+ *
+ * <p>An argument {@code ArchiveTotals to} names the file and the end of the part that is kept: {@code cycle} is the
+ * number of the file's day or hour, {@code count} the number of excerpts, and {@code end} the offset after the last
+ * one. An excerpt's <i>key</i> is the id of its last event, or, if it has no event, the id of the event before it.
  */
 final class FileRewrite {
     /** Directory below the archive's, in which the new file is made. */
@@ -31,7 +35,9 @@ final class FileRewrite {
     private static final int RESERVE_STEP = 4 << 20;
 
     private final ArchiveFolder folder;
+    /** The size of Chronicle Queue's memory mappings, with which the new file is opened. */
     private final int blockBytes;
+
     private final Disk disk;
     private final long reserveBytes;
 
@@ -126,6 +132,7 @@ final class FileRewrite {
         long read = 0;
         for (long at = 0; at >= 0 && at < end.count; ) {
             Found found = from.read(end.cycle, at);
+            // NOTHING before the end means a damaged length. The file's index then leads to the next readable excerpt.
             at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;
             Excerpt excerpt = from.excerpt();
             if (found != Found.EXCERPT) {

@@ -22,24 +22,31 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes erased payloads from one stream's folder: replaces each roll file that has one by a copy with blanks. The
- * copy is written in a temporary directory while folds and reads continue. It is read back and compared before it
- * replaces the original. Blocks; one thread at a time.
+ * Removes erased payloads from one stream's folder. Each roll file with such a payload is replaced by a copy with
+ * blanks. The calls block; one thread at a time.
  *
- * <p>A file is skipped and reported if it is damaged, or if the disk has no room for its copy. The other files are
- * still swept. A damaged long file is copied anyway, without the bytes of its damaged excerpts.
+ * <p>The files are handled one by one, oldest first. Each call does a bounded amount of work, and its result names the
+ * next call ({@link Next}).
+ *
+ * <ol>
+ *   <li>{@link #step} searches the file for an erased payload. If there is none, the sweep goes on to the next file.
+ *   <li>Further calls of {@link #step} copy the file into a temporary directory, while folds and reads continue. Each
+ *       excerpt of the copy is read back, and compared with the original.
+ *   <li>{@link #swap} takes the archive's write lock, copies what was appended meanwhile, and replaces the file.
+ * </ol>
+ *
+ * <p>A file is skipped if it is damaged, or if the disk has no room for its copy; {@link #trouble} reports that. The
+ * other files are still swept. A damaged long file is copied anyway, with a short filler in the place of each damaged
+ * excerpt.
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. A {@link FileLease} keeps the files open for one
- * reader.
+ * reader, and a {@code file} argument is an index into its list of files. The <i>queue library</i> is Chronicle Queue.
  */
 public final class FolderSweep {
     private static final String DIRECTORY = "sweep.tmp";
     private static final int STEP_BYTES = 8 << 20;
 
-    /**
-     * The method that the caller must call next. Each file is first searched for erased payloads, and then copied, both
-     * in calls of {@link FolderSweep#step}. {@link FolderSweep#swap} then replaces the file.
-     */
+    /** The method of {@link FolderSweep} that the caller must call next. */
     public enum Next {
         STEP,
         SWAP,
@@ -49,11 +56,15 @@ public final class FolderSweep {
     private final StreamArchive owner;
     private final Archive archives;
     private final ArchiveFolder folder;
+    /** The temporary directory, in which the copy is written. */
     private final ArchiveFolder aside;
+
     private final OpenFiles files;
     private final Erasure erasure;
     private final Blanking blanking;
+    /** The names of the files that were skipped because of damage. */
     private final List<String> damaged = new ArrayList<>();
+    /** The message of the last file that was skipped for lack of disk space; empty if there was none. */
     private String lackOfRoom = "";
 
     // The current file.
@@ -97,13 +108,13 @@ public final class FolderSweep {
             }
             search(lease, file);
         } catch (ArchiveException e) {
-            passFile(e);
+            skipFile(e);
         }
         return Next.STEP;
     }
 
     /** Skips the current file after damage or a lack of disk space. Rethrows any other failure. */
-    private void passFile(ArchiveException e) throws IOException {
+    private void skipFile(ArchiveException e) throws IOException {
         if (e.kind() == ArchiveException.Kind.DISK_FULL && files.has(cycle)) {
             lackOfRoom = String.valueOf(e.getMessage());
         } else if (e.kind() == ArchiveException.Kind.DAMAGED && files.has(cycle)) {
@@ -122,8 +133,8 @@ public final class FolderSweep {
 
     /** Reads on in the current file, and begins a copy if the file has an erased payload or a damaged excerpt. */
     private void search(FileLease lease, int file) throws IOException {
-        // A stamp is the time of an erasure, and swept() is the newest stamp that an earlier sweep has finished. Skip a
-        // file whose range of ids has no newer one.
+        // Skip the file if earlier sweeps have handled all erasures in its range of ids. stampIn() is the time of the
+        // newest erasure in that range, and swept() is the time up to which all erasures are swept.
         if (erasure.stampIn(
                         Objects.requireNonNullElse(lease.lastBefore(file), Position.ZERO),
                         Objects.requireNonNullElse(lease.last(file), Position.MAX))
@@ -149,9 +160,10 @@ public final class FolderSweep {
     }
 
     /**
-     * Verifies that the file's last excerpt has the key that the next file or the view expects. A damaged index could
-     * hide the last excerpts, and the copy would lose them. An older long file needs no such check, because it is
-     * counted after a {@link FrameRepair}.
+     * Verifies that the file ends with the expected event: the one that the next file's waypoint names, or for the
+     * newest file the archive's last event. Otherwise a damaged index may be hiding the last excerpts, and the copy
+     * would lose them. An older long file needs no such check, because a {@link FrameRepair} corrects its index before
+     * its excerpts are counted.
      */
     private void checkEnd(FileLease lease, int file) {
         Excerpt last = original(lease, file, lease.count(file) - 1);
@@ -183,7 +195,10 @@ public final class FolderSweep {
         return new ArchiveException(ArchiveException.Kind.DAMAGED, "excerpt " + number + " can't be read");
     }
 
-    /** Writes the next excerpt of the copy, and returns the size of the original. A damaged one keeps only its number. */
+    /**
+     * Writes the next excerpt of the copy, and returns the size of the original. A damaged excerpt becomes a short
+     * filler, so that the later ones keep their numbers.
+     */
     private int copyNext(FileLease lease, int file, FileRewrite.NewFile to) throws IOException {
         Excerpt original = original(lease, file, to.copied.count);
         if (original == null) {
@@ -277,8 +292,8 @@ public final class FolderSweep {
             } while (!hasAll);
             checkEnd(lease, file);
             if (!lease.isNewest(file)) {
-                // An older file must end with the queue library's end mark. The library writes that only when a later
-                // file begins, so begin one in the temporary directory, which is deleted afterwards.
+                // An older file must end with the queue library's end-of-file marker. The library writes that only when
+                // a later file begins, so begin one in the temporary directory, which is deleted afterwards.
                 var unused = to.queue.write(cycle + 1, new byte[Long.BYTES], Long.BYTES);
             }
         }

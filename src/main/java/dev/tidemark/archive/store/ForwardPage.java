@@ -17,11 +17,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one page of events and gaps from excerpts in ascending order, whatever their source. Each hole is reported as
- * a gap. Waypoints and the archive's end show which events should have come. One thread.
+ * Builds one page of events and gaps from excerpts in ascending order, which may come from roll files or from the tier.
+ * One thread.
  *
- * <p>A <i>hole</i> is a run of unreadable excerpts. An excerpt's <i>key</i> is its event's id, or for other kinds the
- * id of the event before it.
+ * <p>The caller passes each readable excerpt to {@link #take}, and calls {@link #passedHole} for each unreadable one.
+ * It stops when {@link #isDone} is true or the excerpts end, and gets the page from {@link #end}.
+ *
+ * <p>A page has two kinds of gaps. A <i>lost</i> gap comes from a record of lost events. A <i>damaged</i> gap stands
+ * for a <i>hole</i>, a run of unreadable or missing excerpts. For example, event 40 is followed by an unreadable
+ * excerpt, and then by event 61. The page gets a gap from after 40 to just before 61.
+ *
+ * <p>An excerpt's <i>key</i> is the id of its last event, or, if it has no event, the id of the event before it. So a
+ * waypoint shows which event should have come last, and reveals a missing file.
  */
 public final class ForwardPage {
     private final Position after;
@@ -171,8 +178,8 @@ public final class ForwardPage {
     }
 
     /**
-     * Adds the events of a block that pass the filter. Also adds the page's first event and the last one examined, so
-     * that the caller knows which range the page covers.
+     * Adds the events of a block that pass the filter. Also adds the page's first event and the last one examined, even
+     * if they don't pass, so that the caller knows which range the page covers.
      */
     private void sift(BlockRows rows, Sieve by) {
         int end = rows.block().last().isAfter(limit) ? rows.firstAfter(limit) : rows.count();
@@ -209,18 +216,19 @@ public final class ForwardPage {
         // There are two cases. Usually the gap lies after the event that precedes its record. The page then reports the
         // share of the gap that lies in its own range.
         //
-        // But the gap may also begin before that event (`among`), if order isn't final on arrival, or the loss was
-        // found late. For example, the gap reaches from id 10 to 30, and its record follows event 25. Nobody knows
-        // where the lost events lay among the others. So the whole gap is reported once, by the page whose range
-        // includes `end`: the later of the gap's end and that event.
+        // But the gap may also begin before that event, and then `among` is true. That happens if the stream has an
+        // acceptance window or several stripes, or if the loss was found late. For example, the gap reaches from id 10
+        // to 30, and its record follows event 25. Nobody knows where the lost events lay among the others. So the whole
+        // gap is reported once, by the page whose range includes `end`: the later of the gap's end and that event, here
+        // 30. `isPassed` is false for all other pages.
         Gap loss = losses.apply(excerpt);
         boolean among = excerpt.compareKey(loss.from()) > 0;
         Position end = Position.max(loss.to(), excerpt.key());
         Optional<Gap> reported = among ? Optional.of(loss) : loss.within(after, limit);
         boolean isPassed = !among || (end.isAfter(after) && !end.isAfter(limit));
-        // A full page normally leaves the gap to the next page. But if the gap ends at or below `seen`, the next page
-        // would begin after it, so this page must take it. The exception is a gap whose two ends are equal: that
-        // belongs to the page with the next event.
+        // A full page normally leaves the gap to the next page. But the next page begins after `seen`, and would miss a
+        // gap that ends at or below `seen` (`isBelow`). So this page takes such a gap even if it is full. The exception
+        // is a gap whose two ends are equal: that belongs to the page with the next event.
         boolean isBelow = !end.isAfter(seen) && loss.from().isBefore(loss.to());
         if (reported.isPresent() && isPassed && (isBelow || hasRoom())) {
             gaps.add(reported.get());

@@ -59,10 +59,10 @@ final class ForwardRead {
             }
         }
         ArchivePage read = page.end(lease.view().readableThrough());
+        // Remember where this page ended, so that a reader who continues needs no search.
         if (read.events().count() > 0) {
             lease.marks().readThrough(read.events().last(), new ExcerptAddress(lease.cycle(resumeFile), resumeIndex));
         }
-        // Remember where this page ended, so that a reader who continues needs no search.
         return read;
     }
 
@@ -70,14 +70,14 @@ final class ForwardRead {
     private void leave() {
         boolean newest = lease.isNewest(file);
         // beforeNextFile is the event that the next file's waypoint names as its predecessor. It is null if that
-        // waypoint is unreadable, or if this is the newest file, which the loop never reads beyond its end.
+        // waypoint is unreadable. It is also null in the newest file: the loop stops at that file's end, so a missing
+        // excerpt there is always damage.
         Position beforeNextFile = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
-        // The file has really ended if the next one begins right after the last event that was seen. Otherwise look for
-        // more excerpts after a hole.
+        // The file has really ended if that event was seen, and no hole is pending. Otherwise the library may have
+        // taken damage for the end.
         if (beforeNextFile == null || beforeNextFile.isAfter(page.seen()) || page.isAfterHole()) {
             long count = lease.count(file);
-            // The file has really ended if that event was seen, and no hole is pending. Otherwise the library may have
-            // taken damage for the end. Ask the file's index if there are more excerpts, and jump to a readable one.
+            // If the file's index counts more excerpts, jump to a readable one.
             if (index < count) {
                 lease.damaged(file, "excerpts from " + index + " on can't be read");
                 page.passedHole();

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param totals the totals at that end; null if nothing was lost, or once the archive has reached that end again
  * @param ordinals the highest ordinal that was ever archived, by stripe; empty if nothing was ever lost
- * @param recordedThrough the end of a loss that the stream's record names, and that a restored archive lacks
+ * @param recordedThrough for an adopted stream, the end of a loss after its last event, from the stream's record. A
+ *     tier or a backup copies an archive only up to its last event, so a restored archive lacks that loss
  */
 record LostEnd(@Nullable ArchiveTotals totals, Map<Integer, Long> ordinals, Position recordedThrough) {
     static LostEnd recorded(Position recordedThrough) {

@@ -15,6 +15,11 @@ import java.util.List;
  * Counts the archived events whose whole files are gone, pruned or lost. The waypoints of the remaining files supply
  * the numbers.
  *
+ * <p>Each file's first waypoint has the <i>totals</i>, the counts of everything that was archived before it. For
+ * example, the oldest file's waypoint counts 100 events, and the marker of the last pruning counts 80. Then 100 events
+ * are missing, and 20 of them are lost. {@link ArchiveView} subtracts the missing events and bytes from the totals at
+ * the archive's end, to get what is still on disk.
+ *
  * @param events number of these events
  * @param bytes size of the missing files, plus the bytes that sweeps have freed in long files
  * @param lostEvents events that were lost rather than pruned; omits events of older formats, which have no counts
@@ -30,7 +35,10 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
         return new MissingFiles(pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned));
     }
 
-    /** With more files than this, only the oldest are checked, because each check costs a read. */
+    /**
+     * If an archive has more files than this, the search stops soon after the oldest event, because each file costs a
+     * read. Files that are missing later on aren't counted then.
+     */
     private static final int FILES_CHECKED_MAX = 512;
 
     /**
@@ -50,9 +58,11 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
                     && reader.excerpt().isWaypoint()) {
                 ArchiveTotals before = new ArchiveTotals();
                 before.read(reader.excerpt(), 0);
-                // Three cases. For the oldest file, everything that its waypoint counts is missing. If a later file's
-                // waypoint names another predecessor than ours, files are missing in between. Otherwise nothing is
-                // missing, but a sweep may have shrunk the previous file since this waypoint recorded its size.
+                // There is one branch for each of three cases:
+                // 1. This is the oldest file. Everything that its waypoint counts is missing.
+                // 2. The waypoint names another predecessor than the previous file. The files in between are missing.
+                // 3. Nothing is missing. But a sweep may have shrunk the previous file since this waypoint recorded its
+                // size.
                 if (file == first) {
                     missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned))
                             .and(new ArchiveTotals(), before, pruned);

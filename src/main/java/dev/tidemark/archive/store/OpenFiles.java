@@ -23,6 +23,11 @@ import org.jspecify.annotations.Nullable;
  * Tracks the roll files of one archive, and opens them in the queue library on demand. A {@link StreamArchive} owns
  * this object. Any thread may take a {@link ReaderLease}, which keeps the files open.
  *
+ * <p>The first {@link #lease} opens the files, and later leases share that {@link OpenQueue}. To <i>retire</i> the
+ * queue means that this object drops its reference. Current leases go on with the old queue, which closes after the
+ * last of them. The next lease opens a new one. That happens whenever files are replaced or removed, and when the
+ * archive is closed.
+ *
  * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. A <i>lease</i> is
  * here one reader's or writer's access to the files, and has no time limit.
  */
@@ -30,17 +35,22 @@ public final class OpenFiles {
     private final StreamArchive owner;
     private final Archive archive;
     private final ArchiveFolder folder;
-    /** True during a write that allows a file to be removed. Such a write may use more of the disk's reserve. */
+    /**
+     * True during a write that retention needs before it can prune a file; see {@link StreamArchive#makingRoom}. Such a
+     * write may use more of the disk's reserve.
+     */
     volatile boolean makesRoom;
 
     // Guarded by `opening`, which is held only briefly.
     private final Object opening = new Object();
+    /** The open files; null while they are closed. */
     private @Nullable OpenQueue queue;
     /** Cycles that have a file, rising. Never changed, only replaced. */
     private int[] cycles = {};
 
     private boolean deleted;
     private long rewrites;
+    /** The index spacing for the files that the next queue creates. */
     private int spacing = RollFileHeader.SPACING;
 
     OpenFiles(StreamArchive owner, Archive archive, ArchiveFolder folder) {
@@ -58,7 +68,8 @@ public final class OpenFiles {
         synchronized (opening) {
             cycles = found;
             rewrites++;
-            // Forget which files have the library's end mark, because the replaced ones may lack it.
+            // The folder remembers which files have the library's end-of-file marker. Forget that, because a replaced
+            // file may lack the marker.
             folder.endedBelow(RollFiles.NONE);
             publish.run();
             retire();
@@ -256,7 +267,7 @@ public final class OpenFiles {
         return folder.files().cycleOf(position);
     }
 
-    /** True if this is a part of the shared queue, whose ids are no times. */
+    /** True if this archive stores the shared queue or its index. Their ids are no event times. */
     boolean isShared() {
         return owner.id().name().isShared();
     }

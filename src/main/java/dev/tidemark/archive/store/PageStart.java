@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the oldest event of a reverse page, so that the page can then be read forward. The caller supplies groups of
  * excerpts, the newest group first, until the page is full. One thread.
+ *
+ * <p>Excerpts can only be read forward, so each group is passed to {@link #add} in rising order. {@link #takeGroup}
+ * then counts its events from the newest down. For example, a page may have 20 events. The first group has the events
+ * 91 to 100, and the second 75 to 90. The page then begins with event 81.
  */
 public final class PageStart {
     private final Position before;
@@ -78,7 +82,7 @@ public final class PageStart {
 
     /** Adds something that can't be read. */
     public void addHole() {
-        // Adds something that can't be read. Its ids are unknown, so it counts as lying within the range.
+        // Its ids are unknown, so it counts as lying within the range.
         group.add(new Candidate(before.previous(), 0, null));
     }
 

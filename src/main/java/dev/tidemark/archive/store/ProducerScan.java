@@ -26,7 +26,10 @@ public final class ProducerScan {
         return between(lease, lease.view().end().producers);
     }
 
-    /** The requests that are remembered at the end of a part of the archive. */
+    /**
+     * The requests that are remembered at some point of the archive. The bounds come from the totals at that point, and
+     * name the range that must be read.
+     */
     public static Map<Integer, List<StoredRequest>> between(ReaderLease lease, ProducerBounds bounds) {
         return new ProducerScan().read(lease, bounds).found();
     }

@@ -20,25 +20,33 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes an archive's oldest roll files, when they exceed the stream's limit of age or size. The newest file always
- * stays. The steps have this order:
+ * stays. {@link #find} chooses the files, and returns the plan as an object of this class. {@link #run} then has three
+ * steps:
  *
- * <p>First, the marker file {@code pruned} gets the totals of everything before the oldest remaining file, and is
- * fsynced. Second, a new view is published, so that readers see those events as expired. Third, the files are deleted,
- * oldest first, and the directory is fsynced.
+ * <ol>
+ *   <li>The marker file {@code pruned} gets the totals before the oldest remaining file, and is fsynced.
+ *   <li>A new {@link ArchiveView} is published, so that readers see the earlier events as expired.
+ *   <li>The files are deleted, oldest first, and the directory is fsynced.
+ * </ol>
  *
  * <p>So a missing file was pruned if the marker covers it, and lost otherwise. The stream's settings couldn't decide
  * that, because they change. If the process is killed before the third step is complete, the leftover files belong to
  * the archive again until the next pruning.
+ *
+ * <p>The <i>totals</i> before a file come from its first waypoint: the last event, and the numbers of events and bytes
+ * in all earlier files. A <i>cycle</i> is the number of a file's day or hour. A {@code file} argument is an index into
+ * the list of files of a {@link ReaderLease}.
  */
 public final class Pruning {
     private static final String FILE = "pruned";
 
-    /** Totals before the oldest file that stays; null if all files stay. */
+    /** The totals before the oldest file that stays, with that file's cycle; null if all files stay. */
     private final @Nullable ArchiveTotals cut;
 
     /** Time of the last event in the oldest file that stays; {@link Position#MAX} if that is the newest file. */
     private final Position next;
 
+    /** The counts of the events whose files are gone after this pruning, for the new view. */
     private final MissingFiles missing;
 
     /** Number of the files that stay. */
@@ -71,9 +79,11 @@ public final class Pruning {
     }
 
     /**
-     * Tries to rule out a pruning from the file names alone, so that most archives needn't be opened. If all files
-     * certainly stay, returns the earliest position that the oldest file can have, or {@link Position#MAX} if there is
-     * at most one file. Returns null if the files must be read.
+     * Tries to rule out a pruning from the file names alone, so that most archives needn't be opened. That works if
+     * there is at most one file. It also works if there is no size limit, and the oldest file's day or hour begins no
+     * earlier than {@code olderThan}.
+     *
+     * @return a lower bound for {@link #next()} if all files stay; null if the files must be read to decide
      */
     static @Nullable Position nextByName(ArchiveFolder folder, Position olderThan, long bytesMax) {
         int[] cycles = folder.cycles();
@@ -89,8 +99,7 @@ public final class Pruning {
      *
      * @param rule determines the age of a file's events
      * @param olderThan a file is removed if all its events are older than this
-     * @param bytesMax files are removed until at most this many bytes remain. A long file from before the limit was set
-     *     may hold most of the history, so it is removed only once the other files fill nine tenths of the limit
+     * @param bytesMax files are removed until at most this many bytes remain; a large long file may stay longer
      * @param keptMs a file always stays if it has events within this many milliseconds before W; 0 for no such rule
      * @param through a file always stays if it has a later event
      */
@@ -102,34 +111,37 @@ public final class Pruning {
         ArchiveTotals cut = null;
         Position next = Position.MAX;
         long left = lease.view().bytes();
-        // The totals before the oldest file that may stay.
         ArchiveTotals start = new ArchiveTotals();
         int first = 0;
-        // Each turn asks if the archive may begin with `file`, that is, if all files before it can go. `first` is the
-        // oldest file that stays so far, `start` has the totals before it, and `left` is the size of what stays.
+        // Each turn asks if the archive may begin with `file`. The candidates for removal are then the files from
+        // `first` to `file - 1`, which is usually a single file. `first` is the oldest file that stays so far, and
+        // `start` has the totals before it. `left` is the size in bytes of all files from `first` on.
         for (int file = 0; file < lease.files(); file++) {
             ArchiveTotals before = totalsBefore(lease, file);
             // The archive can't begin with a file whose first waypoint is unreadable, because the marker needs those
-            // totals. Nor can it begin right after the record of a loss. Such a file goes or stays with the previous.
+            // totals. Nor can it begin right after the record of a loss, which this file's readers need. Such a file is
+            // removed or kept together with the previous one.
             if (before == null || (file > 0 && endsWithLoss(lease, file - 1))) {
                 continue;
             }
             if (file > 0) {
                 Position newest = rule.newestTime(lease.cycle(file - 1), before.last);
-                // `ends` is the size of the files from `first` up to the one before `file`, as a sum of end offsets. If
-                // the size limit may decide about a single file, measure that file, because a sweep may have shrunk it.
+                // `ends` is the number of bytes that the candidates hold, and `rest` is the archive's size without
+                // them. The waypoints give `ends` as it was when the files were written. But a sweep may have shrunk a
+                // long file since. So if the archive is too large, lease.end() measures a single candidate.
                 long ends = first == file - 1 && left > bytesMax
                         ? lease.end(first, rule, start, before)
                         : before.earlierBytes - start.earlierBytes;
                 long rest = left - DiskUse.ofFiles(ends, file - first);
-                // A long file may hold most of the history. With a limit of 100 MB, removing a long file of 90 MB would
-                // leave almost nothing. So a long file above a tenth of the limit stays until the other files fill nine
-                // tenths.
+                // A long file from before the size limit was set may hold most of the history. With a limit of 100 MB,
+                // removing a long file of 90 MB would leave almost nothing. So a long file above a tenth of the limit
+                // stays until the other files fill nine tenths. Until then, `isEarly` is true.
                 boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
                         && ends - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
                         && rest < bytesMax / 10 * 9;
                 boolean tooLarge = left > bytesMax && !isEarly;
-                // Stop if these files are neither too large nor too old, or if keptMs or `through` protects them.
+                // The candidates stay, and with them all later files, if neither the size limit nor the age limit
+                // requires their removal. They also stay if keptMs or `through` protects them.
                 if (!(tooLarge || newest.isBefore(olderThan))
                         || !newest.isBefore(keepFrom)
                         || before.last.isAfter(through)) {
@@ -149,7 +161,10 @@ public final class Pruning {
                 lease.files() - first);
     }
 
-    /** The size of an archive, with as many of the oldest files as it takes to free {@code wantedBytes}. Blocks. */
+    /**
+     * The size of an archive, with as many of the oldest files as it takes to free {@code wantedBytes}. The call
+     * blocks.
+     */
     public static ArchiveSize size(StreamArchive archive, long wantedBytes) {
         List<ArchiveSize.Piece> oldest = wantedBytes <= 0 || archive.bytes() <= archive.newestFileBytes()
                 ? List.of()

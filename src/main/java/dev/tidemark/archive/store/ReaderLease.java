@@ -15,8 +15,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader's access to an archive, with the view and the list of files of one moment. A {@code file} argument is an
- * index into that list. One thread; must be closed.
+ * A reader's access to an archive. It holds the list of files and the {@link ArchiveView} of one moment, so the reader
+ * sees a fixed end while the fold appends. A {@code file} argument is an index into that list. One thread; must be
+ * closed.
  *
  * <p>Unlike a shard's lease, this one has no time limit. A <i>cycle</i> is the number of a roll file's day or hour.
  */
@@ -36,6 +37,7 @@ public abstract class ReaderLease implements AutoCloseable {
 
     public abstract ExcerptReader reader();
 
+    /** The caches that speed up the search for a position. */
     abstract SearchMarks marks();
 
     ArchiveView view() {

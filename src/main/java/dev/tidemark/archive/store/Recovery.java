@@ -24,19 +24,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the end of an archive that may not have been closed cleanly, and prepares the archive for appending.
+ * Finds the end of an archive, which may not have been closed cleanly, and prepares the archive for appending. An
+ * <i>end</i> is an {@link ArchiveTotals}: the newest file, its number of excerpts and its end offset, the last event,
+ * and the counts of everything up to there.
  *
- * <p>After a power loss, pages that weren't fsynced may be missing in the middle of a file. The queue library then sees
- * an end where there is none, or takes the first excerpt for the last. So recovery reads forward and checks each CRC,
- * beginning before anything that may not have been fsynced. The count must agree with the file's index, and with the
- * end that a backward read finds. If not, the good prefix is copied into a new file, and the old file is kept as {@code
- * .damaged}. Nothing is ever appended after an excerpt that isn't trusted.
+ * <p>Only the newest file is examined. {@link #run} tries three ways, the cheapest first:
  *
- * <p>Distances here count a block as its number of events, and any other excerpt as one. So a start reads no more than
- * it would without blocks, and old damage isn't mistaken for a power loss.
+ * <ol>
+ *   <li>The file still ends where the marker of the last clean stop says ({@link #endOfCleanStop}).
+ *   <li>The file is small, and all of it is intact ({@link #endOfSmallFile}).
+ *   <li>Otherwise {@link #check} reads the file's last part forward, and checks each CRC. It begins before anything
+ *       that may lack its fsync.
+ * </ol>
  *
- * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. <i>Forced</i>
- * means fsynced.
+ * <p>The third way can't simply ask the <i>queue library</i> (Chronicle Queue) for the end. After a power loss, pages
+ * that weren't fsynced may be missing in the middle of a file. The library then sees an end where there is none, or
+ * takes the first excerpt for the last.
+ *
+ * <p>The place of any damage decides what happens. Damage in the part that may lack its fsync is a torn write, and the
+ * archive ends before it. The good prefix is copied into a new file, and the old file is kept as {@code .damaged}.
+ * Damage in the fsynced part has another cause. It is skipped, and readers get a gap.
+ *
+ * <p>A <i>distance</i> in a file counts a block as its number of events, and any other excerpt as one. If a block
+ * counted as one, recovery would read far more bytes, and would mistake old damage for a torn write. A <i>cycle</i> is
+ * the number of a roll file's day or hour. <i>Forced</i> means fsynced.
  */
 public final class Recovery {
     /** Greatest distance that is appended without an fsync. */
@@ -53,7 +64,9 @@ public final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
     private final ArchiveFolder folder;
+    /** The size of the queue library's memory mappings. An excerpt may take a quarter of that. */
     private final int blockBytes;
+
     private final Disk disk;
     private final FileRewrite rewrite;
     private final Position through;
@@ -127,8 +140,8 @@ public final class Recovery {
         }
         try (FileChannelReader reader = new FileChannelReader(folder, marker, blockBytes / 4)) {
             ArchiveTotals end = marker.copy();
-            // The marker has no file offset. verifiedEnd() finds it, and throws Unclear unless the file ends as
-            // expected. The reader's last argument, a quarter of a mapping, is the greatest size of an excerpt.
+            // The marker has no file offset. verifiedEnd() finds it, and throws Unclear unless the file ends as the
+            // marker says.
             end.end = reader.verifiedEnd();
             return end;
         } catch (FileChannelReader.Unclear unclear) {
@@ -174,9 +187,11 @@ public final class Recovery {
             RollFileReader reader = queue.borrow();
             long indexed = reader.count(cycle);
             ArchiveTotals end = find(reader, cycle, indexed, marker);
-            // The end is good if four sources agree. The forward read has found all excerpts that the index counts. It
-            // has stopped at the file's end, not at damage. The library's backward search finds the same last excerpt.
-            // And the header points to no later one.
+            // The end is good if four sources agree, one for each line:
+            // 1. The forward read has found all excerpts that the index counts.
+            // 2. It has stopped at the file's end, not at damage.
+            // 3. The library's backward search finds the same last excerpt.
+            // 4. The header points to no later excerpt.
             boolean good = end.count >= indexed
                     && stop == Found.NOTHING
                     && reader.lastFromEnd(cycle) == end.count - 1
@@ -234,12 +249,14 @@ public final class Recovery {
             readOn(end, reader, forced(reader, cycle, marker.count, indexed));
             return end;
         }
-        // Without a marker, the totals must come from a waypoint. Three excerpt numbers are computed backwards from the
-        // end: start <= afterStart <= forced. Everything below `forced` was fsynced, because the writer never leaves
-        // more than UNFORCED_MAX without an fsync. A waypoint lies between `afterStart` and `forced`. Reading begins at
-        // `start`, one slice earlier, which leaves room to skip damage at that point.
+        // Without a marker, the totals must come from a waypoint in the fsynced part. Three excerpt numbers are
+        // computed backwards from the end. For a file of 100,000 single events, they are:
+        // - forced = 80,000. All excerpts below it were fsynced, because the writer never leaves more than UNFORCED_MAX
+        // without an fsync.
+        // - afterStart = 61,808. At least one waypoint lies between this number and `forced`.
+        // - start = 51,808. Reading begins here. If this excerpt is unreadable, reading begins at a readable one below
+        // `afterStart`, and still meets the waypoint.
         long forced = reader.back(cycle, indexed, UNFORCED_MAX);
-        // Step back far enough that a waypoint lies between this point and `forced`.
         long afterStart = reader.back(cycle, forced, WAYPOINT_EVERY + Limits.SLICE_EVENTS_MAX);
         long start = reader.back(cycle, afterStart, Limits.SLICE_EVENTS_MAX);
         if (start > 0 && reader.read(cycle, start) != Found.EXCERPT) {
@@ -259,9 +276,12 @@ public final class Recovery {
     }
 
     /**
-     * The number of excerpts at the file's start that are known to be fsynced. That is at least {@code least}. Two
-     * things can show more: an event at or below {@link #knownForced}, and in a long file an event of a later day,
-     * because each day begins with an fsync.
+     * The number of excerpts at the file's start that are known to be fsynced. The caller knows of {@code least}, and
+     * this method looks for evidence of more. An event at or below {@link #knownForced} was fsynced, with everything
+     * before it. And in a long file, each day begins with an fsync, so an event shows that all earlier days were
+     * fsynced.
+     *
+     * @param indexed the number of excerpts according to the file's index
      */
     private long forced(RollFileReader reader, int cycle, long least, long indexed) {
         if (knownForced.equals(Position.ZERO) && !folder.rule().allowsLongFiles()) {
@@ -281,10 +301,11 @@ public final class Recovery {
     }
 
     /**
-     * Reads on to the file's end, or to the first fault that a power loss may have caused. The excerpts below {@code
-     * forced} were fsynced, so damage there has another cause and casts no doubt on later excerpts. The read skips such
-     * damage, and readers get a gap.
+     * Reads on to the file's end, or to the first fault that a power loss may have caused. The excerpts below
+     * {@code forced} were fsynced, so damage there has another cause and casts no doubt on later excerpts. The read
+     * skips such damage, and readers get a gap.
      *
+     * @param end the totals at which the read begins; advanced in place to the end that is found
      * @return true if a waypoint was passed, so that the totals are those of the whole archive
      */
     @CanIgnoreReturnValue
@@ -302,9 +323,9 @@ public final class Recovery {
                 end.read(excerpt, reader.end());
                 totalsKnown |= excerpt.isWaypoint();
             } else {
-                // Find the next excerpt: the following one after a bad CRC, or through the index if the chain of
-                // lengths is broken. Skip there only if all damage lies in the fsynced part. Otherwise the file ends
-                // here.
+                // The excerpt can't be read. After a bad CRC (DAMAGED), its length still leads to the next excerpt.
+                // Otherwise the file ends here, or the length is damaged too, and only the file's index can lead on.
+                // Continue only if all skipped excerpts lie in the fsynced part.
                 long next = stop == Found.DAMAGED ? end.count + 1 : reader.jump(end.cycle, end.count, forced);
                 if (next < 0 || next > forced) {
                     return totalsKnown;
@@ -343,7 +364,7 @@ public final class Recovery {
         }
     }
 
-    /** Cuts one file; false if the file no longer holds what it did. */
+    /** Cuts a file back to {@code to}. Returns false if the file no longer has that excerpt. */
     private boolean cutFile(ArchiveTotals to) throws IOException {
         OpenQueue queue = OpenQueue.open(folder, to.cycle, blockBytes);
         try {

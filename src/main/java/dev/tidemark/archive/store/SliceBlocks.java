@@ -25,6 +25,7 @@ final class SliceBlocks {
      */
     private static final int BLOCK_BYTES = 64 << 10;
 
+    /** The smallest number of events that are compressed into a block. */
     private static final int EVENTS_MIN = 3;
     /** The length and the padding that the queue library adds to an excerpt. */
     private static final int FRAME_BYTES = 8;
@@ -85,6 +86,7 @@ final class SliceBlocks {
     }
 
     private void all(List<Slice> slices) {
+        // The number of events at the start of the current slice that a reused block of the previous slice has covered.
         int taken = 0;
         for (Slice slice : slices) {
             Map<Integer, Block> kept = kept(slice.chunk());
@@ -107,7 +109,7 @@ final class SliceBlocks {
         finish();
     }
 
-    /** The blocks that begin in a chunk, by the index of their first event. */
+    /** The blocks from the live log that a chunk has kept in memory, by the index of their first event in the chunk. */
     private static Map<Integer, Block> kept(Chunk chunk) {
         Map<Integer, Block> kept = new HashMap<>();
         for (byte[] bytes : chunk.blocks()) {

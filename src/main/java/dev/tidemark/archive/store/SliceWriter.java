@@ -26,12 +26,22 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Appends to one archive's files, and fsyncs them. One thread at a time. After any exception, nothing since the last
- * publication can be trusted: the {@link StreamArchive} repairs the files and calls {@link #startAt}.
+ * Appends to one archive's files, and fsyncs them. One thread at a time.
  *
- * <p>The queue library is Chronicle Queue. A <i>cycle</i> is the number of a roll file's day or hour. A file's
- * <i>index</i> has the offset of every 256th excerpt, or of every 16th in a file for blocks. <i>Forced</i> means
- * fsynced.
+ * <ol>
+ *   <li>{@link #append}, {@link #missing}, {@link #hole} and {@link #producers} write excerpts. Each first calls
+ *       {@link #prepare}, which reserves disk space, and begins a new file or writes a waypoint if one is due.
+ *   <li>{@link #force} fsyncs them. <i>Forced</i> means fsynced.
+ *   <li>The {@link StreamArchive} publishes the totals from {@link #forced()}, so that readers see the events.
+ * </ol>
+ *
+ * <p>After any exception, nothing since the last publication can be trusted: the {@link StreamArchive} repairs the
+ * files and calls {@link #startAt}.
+ *
+ * <p>The files are written through the <i>queue library</i>, Chronicle Queue. A file is known by its <i>cycle</i>, the
+ * number of its first day or hour. Its <i>index</i> has the offset of every 256th excerpt, or of every 16th in a file
+ * for blocks. The <i>totals</i> ({@link ArchiveTotals}) describe one point in the files: the cycle, the number of
+ * excerpts and the end offset of that file, the last event, and the counts of everything before.
  */
 final class SliceWriter {
     /**
@@ -40,8 +50,8 @@ final class SliceWriter {
      */
     private static final long EXCERPTS_PER_INDEX_PAGE = RollFileHeader.SPACING_OF_BLOCKS * 4_096L;
     /**
-     * Limit for a long file, so that one index page covers it. The rest of that page is reserved for excerpts without
-     * events.
+     * Greatest number of excerpts up to which a long file takes slices of later days. {@link FrameRepair} can rebuild
+     * only an index of one page. The last 4,096 excerpts of that page are left for excerpts without events.
      */
     private static final long LONG_FILE_EXCERPTS_MAX = EXCERPTS_PER_INDEX_PAGE - 4_096;
 
@@ -55,10 +65,11 @@ final class SliceWriter {
     /** Cycles of the files that were written since the last fsync. */
     private final TreeSet<Integer> touched = new TreeSet<>();
 
+    /** True if a file was created since the last fsync, so that the directory needs an fsync too. */
     private boolean directoryTouched;
     /** Number of events appended since the last fsync. An excerpt without events counts as one. */
     private long unforced;
-    /** Cycle of a file that has the index for blocks, or {@link RollFiles#NONE}. */
+    /** The cache of {@link #isForBlocks}: the last cycle for which it was true, or {@link RollFiles#NONE}. */
     private int knownForBlocks = RollFiles.NONE;
 
     SliceWriter(OpenFiles files, Archive archive, ArchiveFolder folder) {
@@ -102,11 +113,13 @@ final class SliceWriter {
         }
         int cycle = cycleFor(first);
         check(slices, events, cycle);
+        // A piece is here a run of events that becomes one block, or one excerpt for each event.
         List<Piece> pieces = archive.writesBlocks() ? SliceBlocks.of(slices) : List.of(new Piece(slices, null));
         long bytes = pieces.stream().mapToLong(Piece::bytesMax).sum();
-        // The slice belongs to a later day than the newest file, but may be appended there, which makes a long file.
-        // begin() first raises the stored format, so that older releases refuse the directory.
-        if (cycle != appended.cycle && newestTakes(first, events, bytes)) {
+        // A slice of a later day usually begins a new file. But if it fits into the newest file, it is appended there,
+        // which makes that a long file. begin() first raises the data directory's format, so that releases without long
+        // files refuse the directory.
+        if (cycle != appended.cycle && fitsIntoNewestFile(first, events, bytes)) {
             archive.longFiles().begin();
             cycle = appended.cycle;
         }
@@ -123,7 +136,7 @@ final class SliceWriter {
      * True if a slice of a later day may be appended to the newest file, which is then a long file. That needs the
      * index for blocks, because {@link FrameRepair} can repair only such files.
      */
-    private boolean newestTakes(Position first, int events, long bytes) throws IOException {
+    private boolean fitsIntoNewestFile(Position first, int events, long bytes) throws IOException {
         if (appended.cycle == RollFiles.NONE || appended.cycle != files.newestCycle()) {
             return false;
         }
@@ -147,6 +160,7 @@ final class SliceWriter {
         return cycle == knownForBlocks;
     }
 
+    /** Writes a piece as one block, or as one excerpt for each event. Either way, counts each event in the totals. */
     private void write(Piece piece, OpenQueue into) {
         ExcerptCodec codec = into.codec();
         Block block = piece.block();
@@ -212,7 +226,10 @@ final class SliceWriter {
         appended.missing(stripe, ordinals, lost);
     }
 
-    /** Appends a waypoint that stands for unreadable events up to a position, in a copy of a damaged archive. */
+    /**
+     * Appends a hole marker: a special waypoint that says that the events up to a position were unreadable. Used when
+     * an archive is rebuilt from a copy of a damaged one.
+     */
     void hole(Position through) throws IOException {
         prepare(
                 cycleWithoutEvent(appended.last.equals(Position.ZERO) ? through : appended.last),
@@ -250,7 +267,10 @@ final class SliceWriter {
         return through.equals(Position.MAX) ? Position.ZERO : through;
     }
 
-    /** Cycle of the file for an excerpt without an event. Such an excerpt never ends a long file. */
+    /**
+     * Cycle of the file for an excerpt without an event. If the newest file is long, the excerpt goes there. The day of
+     * {@code time} is then later than that file's cycle, and would begin a new file.
+     */
     private int cycleWithoutEvent(Position time) {
         boolean isLong = appended.cycle != RollFiles.NONE && folder.rule().isLong(appended.cycle, appended.last);
         return isLong ? files.newestCycle() : cycleFor(time);
@@ -271,7 +291,10 @@ final class SliceWriter {
      * file, each day begins like a new file: with an fsync of all earlier days, on which {@link Recovery} relies, and
      * with a waypoint.
      *
-     * @param key the key of the next excerpt
+     * @param key the id of the next event, or the position of the next excerpt if that has no event
+     * @param excerpts the greatest number of excerpts that will follow; a block counts as its number of events
+     * @param bytes their greatest size
+     * @param reserveBytes the disk space that must stay free after the write
      */
     private void prepare(int cycle, Position key, int excerpts, long bytes, long reserveBytes) throws IOException {
         if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
@@ -302,7 +325,8 @@ final class SliceWriter {
             }
             touched.add(cycle);
             if (rolls) {
-                // The queue library writes an end mark into the previous file, so that needs an fsync too.
+                // The queue library writes an end-of-file marker into the previous file, so that file needs an fsync
+                // too.
                 if (appended.cycle != RollFiles.NONE) {
                     touched.add(appended.cycle);
                 }
@@ -374,7 +398,8 @@ final class SliceWriter {
             archive.disk().forceDirectory(folder.path());
         }
         try (FileLease lease = files.lease()) {
-            // Read by path: if another disk or a copy now covers the folder, the open files can't be found again.
+            // Read the last excerpt through the file's path, not through the open file. If another disk was mounted
+            // over the folder, or a copy has replaced it, the writes went to files that no later start would find.
             if (!EndMark.of(lease, appended).isIn(folder)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED, "what was just forced isn't in " + folder + ", but elsewhere");
@@ -384,6 +409,8 @@ final class SliceWriter {
         directoryTouched = false;
         unforced = 0;
         forced = appended.copy();
+        // Update the newest event of all archives. That is compared as a time, so leave out adopted streams and the
+        // shared queue, whose ids may not be times.
         if (folder.rule().idsTellTime() && !files.isShared()) {
             archive.reached(forced.last);
         }

@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A part of a one-stripe archive in memory, as the excerpts that a single roll file would have. The shared queue stores
  * young streams in this form, so that the code which reads files can read them too. Immutable; any thread.
+ *
+ * <p>The excerpts begin with a waypoint, which has the <i>totals</i>: the counts of everything that the stream has
+ * archived before. A {@code cycle} argument is the number of the day or hour whose roll file would hold the excerpt, if
+ * the stream had a folder. The only stripe has the number 0.
  */
 public final class SmallArchive {
     private final Generation generation;
@@ -205,6 +209,9 @@ public final class SmallArchive {
             }
         }
 
+        /**
+         * Appends the excerpt that the codec holds. {@code span} is its number of events if it is a block, and else 1.
+         */
         private void write(int span) {
             out.write(codec.bytes(), 0, codec.length());
             ends.add(out.size());
@@ -217,6 +224,7 @@ public final class SmallArchive {
         }
     }
 
+    /** Presents the excerpts to the readers of roll files, as an archive with a single file. */
     private final class Lease extends ReaderLease {
         private final ExcerptReader reader = new BytesReader(bytes, ends);
 

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * begins with a waypoint, which has the totals before the part. So parts may overlap, and a missing part is noticed:
  * its ordinals are recorded as lost. One thread.
  *
+ * <p>For example, three parts have the ordinals 1 to 50, 41 to 70, and 76 to 90. The result has 1 to 70 once each, a
+ * record that 71 to 75 are lost, and 76 to 90.
+ *
  * <p>A part is a sequence of <i>excerpts</i>: waypoints, events or blocks, records of missing ordinals, and checkpoints
  * of producers. An excerpt's <i>key</i> is the id of its last event, or else that of the event before it. These
  * archives have one stripe, so a 0 in calls such as {@code lastOrdinal(0)} is that stripe.
@@ -46,14 +49,14 @@ public final class Splice {
     /** Events that were unpacked, and wait to be compressed together by {@link #flush}. */
     private ChunkBuilder waiting;
 
-    /** The roll file in which a folder would store the current excerpts. */
+    /** The number of the day or hour of the roll file in which a folder would store the current excerpts. */
     private int cycle;
     /**
-     * The result's last event before the current part, and in the next field its last ordinal. Anything in the part up
-     * to there is an overlap, and is skipped.
+     * The result's last event before the current part. Events of the part up to there are an overlap, and are skipped.
      */
     private Position known = Position.ZERO;
 
+    /** The result's last ordinal before the current part. Records of missing ordinals are compared with this. */
     private long knownOrdinal;
 
     /** @param before the totals after which the result begins; events that they count are skipped */
@@ -171,9 +174,12 @@ public final class Splice {
         OrdinalRange ordinals = excerpt.ordinals();
         boolean isNew = excerpt.compareKey(known) > 0 || ordinals.first() > knownOrdinal;
         flush();
-        // Three cases. A new record is copied. A record that overlaps the result's ordinals is cut down to the new
-        // ones. A record that the result already counts is skipped, unless readers need it: it is a loss right after
-        // the result's start. `false` then copies it without counting it again.
+        // There is one branch for each of three cases:
+        // 1. The record is new, and is copied.
+        // 2. The result has some of its ordinals. Only the others are recorded.
+        // 3. The result counts all of its ordinals, but readers need the record; see forReaders(). `false` copies it
+        // without counting it again.
+        // In any other case, the record is skipped.
         if (isNew) {
             archive.copy(cycle, excerpt, true);
         } else if (ordinals.last() > knownOrdinal) {

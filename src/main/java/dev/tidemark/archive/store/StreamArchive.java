@@ -20,7 +20,6 @@ import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
-import dev.tidemark.archive.queue.Preallocation;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredRequest;
@@ -48,52 +47,68 @@ import org.jspecify.annotations.Nullable;
  * The archive of one generation of a stream, in its folder on disk.
  *
  * <p>An archive is a sequence of roll files: one for each day or hour of event ids, or one for many days of a slow
- * stream ({@link FileBounds}). Files consist of excerpts with a CRC, most of which are blocks or single events. Every
- * file begins with a waypoint, which has the totals of everything before it. So each file shows what the previous one
- * must hold.
+ * stream ({@link FileBounds}). A file is known by its <i>cycle</i>, the number of its first day or hour. The <i>queue
+ * library</i>, Chronicle Queue, writes the files. They consist of excerpts with a CRC, most of which are blocks or
+ * single events.
  *
- * <p><b>Writing.</b> A fold supplies a slice. {@link SliceWriter} reserves disk space ({@link Preallocation}), appends
- * the slice, and fsyncs the files. It then checks that the last excerpt can be found under the file's path ({@link
- * EndMark}). Only then are the events published: a new {@link ArchiveView}, with the new W, replaces the old one.
+ * <p>The <i>totals</i> ({@link ArchiveTotals}) describe one point in the files: the file and the excerpt there, the
+ * last event, and the counts of everything that was archived before. An <i>end</i> is the totals after the last
+ * excerpt. Every file begins with a waypoint, which stores the totals. So each file shows what the previous one must
+ * hold.
  *
- * <p><b>The end is verified, never assumed.</b> At the first use, {@link Recovery} finds the end by reading forward,
- * and cuts off anything that can't be trusted. Before each fold and each trim, {@link #verify} checks that the folder
- * still belongs to this stream ({@link KnownDirectory}), and that the files still have the same end. If the end
- * differs, recovery runs again. W doesn't go back then, but {@link #readableThrough} does, and the fold writes the
- * missing events again.
+ * <p><b>Writing.</b> A fold makes these calls:
+ *
+ * <ol>
+ *   <li>{@link #verify} checks that the folder still belongs to this stream, and that the files still have the same
+ *       end. At the first use, {@link Recovery} finds the end instead, and cuts off anything that can't be trusted.
+ *   <li>{@link #append} writes a slice through the {@link SliceWriter}. Readers don't see these events yet.
+ *   <li>{@link #force} fsyncs the files.
+ *   <li>{@link #publish(Position)} replaces the {@link ArchiveView}, the immutable state that readers see. The new view
+ *       has the new end and the new W.
+ * </ol>
+ *
+ * <p><b>Reading.</b> A read takes a {@link ReaderLease}, which is its access to the files and to one view.
+ * {@link ArchiveSearch} finds an id by binary search. {@link ForwardRead} reads on from there, across files and holes,
+ * and reports each hole as a gap.
  *
  * <p><b>After a failed write</b>, nothing after the published end is trusted, even if it looks intact: the operating
  * system may have dropped pages that it couldn't write. The next write first cuts that part off.
  *
- * <p><b>Reading.</b> {@link ArchiveSearch} finds an id by binary search. {@link ForwardRead} reads on from there,
- * across files and holes, and reports each hole as a gap.
+ * <p><b>If the newest files are lost</b>, the end goes back, but W doesn't. For example, W is event 100, and an
+ * operator deletes the file with the events 81 to 100. The next {@link #verify} runs recovery, which finds the end at
+ * 80. {@link #readableThrough} is now 80, and {@link #lostEnd} remembers 100. The fold then archives 81 to 100 again,
+ * or records them as lost.
  *
  * <p>Several threads may read at once, beside the one that writes. All methods block, except those that return
  * positions and sizes from the view. The files are opened on demand, and an archive with closed files costs little.
  */
 public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source {
 
-    /** Largest tail that is read without opening the queue library. */
+    /** Greatest number of newest events that {@link #readReverse} tries to read without opening the queue library. */
     private static final int PLAIN_EVENTS_MAX = 1_000;
 
+    /** The archives of the whole shard, with the settings, the disk and the list of faults that they share. */
     private final Archive archive;
+
     private final StreamId id;
 
-    /** The stripe that pages name: 0, or -1 if the stream has several. */
+    /** The stripe number for the chunk of each page that is read: 0, or -1 if the stream has several stripes. */
     private final int stripe;
 
     private final ArchiveFolder folder;
     private final KnownDirectory directory;
     private final OpenFiles files;
+    /** The damaged ranges that reads have found. The fold fetches them with {@link #takeHoles}, and tries a repair. */
     private final Holes holes = new Holes();
 
-    /** Set by every use, also by a read that keeps no file open. */
+    /** Set by every read and write, and reset by {@link #takeUse}. The shard keeps this object while it is in use. */
     private volatile boolean isUsed;
 
     /** Held during every write, and during recovery. */
     private final JobLock writing = new JobLock();
     // Written under `writing`, read by any thread.
     private volatile ArchiveView view = ArchiveView.EMPTY;
+    /** True once recovery has found the end. Stays true when the files are closed. */
     private volatile boolean opened;
 
     /** The end that the archive had before its newest files were lost, if any were. */
@@ -107,8 +122,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** The fingerprint of the published end, to verify that the files still have it. */
     private EndMark mark = EndMark.NONE;
     /**
-     * The fingerprint of the end at W. Differs from {@link #mark} after files were lost, until their events are folded
-     * again.
+     * The fingerprint of the end at W; usually the same object as {@link #mark}. In the class comment's example, this
+     * one stays at event 100 while {@link #mark} goes back to 80. So it shows if the deleted file is put back.
      */
     private EndMark markOfWatermark = EndMark.NONE;
     /** True after a failed write, until the repair: nothing after the published end is trusted. */
@@ -280,8 +295,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     private void recover() {
         verifyFolder();
         ArchiveTotals marker = CleanClose.read(folder.path());
-        // `known` is the end that the files should have at least: the published one, or at the first use that of the
-        // last clean stop.
+        // `known` is the end that the files must at least reach. That is the published end. At the first use, it is the
+        // end that the marker of the last clean stop has stored.
         ArchiveTotals known = opened ? view.end() : marker;
         ArchiveTotals found = recovery().run(marker);
         if (known != null && found.last.isBefore(known.last)) {
@@ -318,8 +333,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /** Adopts an end that the files really have: publishes it, and lets the writer continue there. */
     private void adoptEnd(ArchiveTotals end) {
         int[] cycles = folder.cycles();
-        // Publish the new end at once, with the old knowledge of missing files. The reads below need that view, and
-        // their results are then published in a second step.
+        // Publish in two steps. The reads below can only see files up to the view's end, so the new end is published
+        // first. They then find out which older files are missing, and that is published with the second view.
         files.rewritten(cycles, () -> view = view.next(end, view.missing(), cycles.length));
         if (view.isEmpty()) {
             publish(end, MissingFiles.all(end), EndMark.NONE);
@@ -374,8 +389,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         writing.lock();
         try {
             try {
-                // The first test fails if files were lost. The second matters after such a loss, when the published end
-                // lies below W. If the files have the end at W again, the lost files are back, and recovery must run.
+                // The test of `mark` fails if the newest files were lost. After such a loss, recovery moves `mark`
+                // back, and the two fingerprints differ. If the files then have the end at W again, the lost files were
+                // put back, and recovery must run once more.
                 return !opened || (mark.isIn(folder) && (mark == markOfWatermark || !markOfWatermark.isIn(folder)));
             } catch (IOException e) {
                 throw Disk.failed("the end of the archive in " + folder + " can't be looked at", e);
@@ -444,9 +460,13 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     /**
-     * Reads a page, and records its damaged ranges for a repair. Throws instead if the page has damage and the
-     * archive's end has changed. That isn't reported as a gap yet, because the files may come back, or the live log may
-     * still have the events. The next fold decides.
+     * Reads a page, and records its damaged ranges for a repair.
+     *
+     * <p>Throws if the page has damage and the newest files have just been lost. A gap would be premature then: the
+     * files may come back, or the live log may still have the events. The next fold decides if the events are lost.
+     *
+     * @param after the start of the page's range, exclusive; used only if the archive has no files
+     * @param through the end of that range, inclusive
      */
     private ArchivePage page(Position after, Position through, Function<ArchiveRead, ArchivePage> read) {
         ArchivePage page = read(
@@ -544,8 +564,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             open();
             Position before = readableThrough();
-            // verify() does the repair. If it finds that files were lost as well, this write would follow the wrong
-            // end.
+            // verify() does the repair. It may also find that the newest files were lost, and move the end back. The
+            // caller has prepared this write for the old end, so the write must fail then.
             if (needsRepair && !verify().equals(before)) {
                 throw new ArchiveException(
                         ArchiveException.Kind.DAMAGED,
@@ -582,8 +602,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 }
                 forceSwap();
                 writer.force();
-                // `mark` is still the end from before this fold. If the files lack it, an older copy has replaced them
-                // since the fold began, and the new events would follow a hole.
+                // `mark` is still the end from before this fold. If the files lack that end, they were changed since
+                // the fold began, for example replaced by an older copy. The new events would then follow a hole.
                 if (!mark.isIn(folder)) {
                     throw new ArchiveException(
                             ArchiveException.Kind.DAMAGED,
@@ -611,10 +631,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         }
     }
 
+    /** Shows readers everything that the writer has fsynced. */
     private void publishForced() {
         ArchiveTotals end = writer.forced();
         try (FileLease lease = files.lease()) {
             MissingFiles missing = view.missing();
+            // The archive had no event so far. The view also names the oldest event, so find that now.
             if (missing.earliest().equals(Position.ZERO)) {
                 missing = missing.from(firstEvent(lease, end));
             }
@@ -656,8 +678,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             Position end = verify();
             Pruning pruning =
                     files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
-            // The requests of producers are read from the last checkpoint on. If that lies in a file that is about to
-            // go, first write and publish a new checkpoint at the archive's end. It may use the reserve of retention.
+            // A start restores the producers' requests from the last checkpoint and the events after it. If this range
+            // begins in a file that is about to be pruned, first write and publish a new checkpoint at the archive's
+            // end. That write leads to free space, so it may use a part of the disk's reserve.
             if (hasProducers() && !view.end().producers.from().isAfter(pruning.through())) {
                 Map<Integer, List<StoredRequest>> remembered = producers();
                 change(() -> writer.producers(remembered, DiskReserve.CHANGE_BYTES));
@@ -728,8 +751,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         try {
             ArchiveTotals known = view.end();
             needsRepair = true;
-            // Run a recovery that takes `event` as both the highest W and the fsynced end. It cuts off everything
-            // later, and keeps the old files as damaged.
+            // Run a recovery, and pass `event` twice. As the highest possible W, it makes recovery cut off everything
+            // later. As the last fsynced event, it makes recovery keep everything earlier, even after a hole. The old
+            // files are kept under names that end in `.damaged`.
             ArchiveTotals found = new Recovery(
                             folder, archive.blockBytes(), archive.disk(), files.reserveBytes(), event, event)
                     .run(null);
@@ -762,6 +786,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     /**
      * Replaces a roll file with its swept copy, which must be fsynced and have the same excerpt numbers. Call this
      * within {@link #underWriteLock}.
+     *
+     * @param copied the copy's cycle and its end offset
+     * @param other the path of the copy
      */
     void swap(ArchiveTotals copied, Path other) throws IOException {
         ArchiveTotals end = view.end().copy();
@@ -770,9 +797,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         isSwapUnforced = true;
         write(() -> {
             files.replace(copied.cycle, other, () -> view = view.next(end, view.missing(), view.files()));
-            // adoptEnd() reads the end's fingerprint and the files' sizes again. The newest file needs that, because
-            // its offsets have changed. So does an older file that may be long, because the next day has no file. The
-            // size of a long file is read from the file itself, and the sweep may have shrunk it.
+            // adoptEnd() reads the end's fingerprint and the files' sizes again. Two cases need that. In the newest
+            // file, the offset of the last excerpt has changed. And a long file may have shrunk a lot, which the
+            // archive's size must show. An older file can be long only if the day after its first has no file.
             if (isNewest || (archive.longFiles().mayExist() && !files.has(copied.cycle + 1))) {
                 adoptEnd(end);
             }
@@ -850,7 +877,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         archive.closed(this);
     }
 
-    /** Closes the archive for good; {@link Archive#delete} then removes the files. */
+    /** Closes the archive permanently: every later use of this object fails. Removes no files. */
     public void closeForGood() {
         files.delete();
         writing.lock();
