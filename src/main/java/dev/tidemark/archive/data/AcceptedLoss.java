@@ -11,11 +11,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The marker file by which {@code restore --accept-loss} asks the first start not to record a gap where the backup
- * ends. The marker expires with the first reservation of ids, so it never hides a later loss. Older versions ignore it,
- * and record the gap. Calls block.
+ * The marker file that {@code restore --accept-loss} leaves in a data directory. Calls block.
  *
- * @param except the streams whose end the backup has lost, and that get the gap anyway. Each is a line of the file
+ * <p>A backup lacks the events that came after it. So the first start after a restore normally records a gap at the end
+ * of each stream. This marker asks that start to record none. The marker is ignored once a server has written its
+ * reservation of ids, so it never hides a later loss. Older versions always ignore it, and record the gap.
+ *
+ * @param except the streams that get the gap anyway, because the backup itself has lost their end. Each is a line of
+ *     the file
  */
 public record AcceptedLoss(Set<Generation> except) {
     private static final String FILE = "accepted-loss";

@@ -16,26 +16,39 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The newest acknowledged entry of each stripe, in a file of the data directory. Every acknowledgement is written there through a mapping.
- * A killed process loses nothing of that; a machine that stops loses what came since the last {@link #force}.
+ * The file of the data directory with each stripe's newest acknowledged entry. Redis may lose its newest entries
+ * without a trace, for example in a restart. When a stripe opens, this file shows which entry Redis or the archive must
+ * have.
+ *
+ * <p>Each stripe has a <i>slot</i> of 32 bytes. The file is memory-mapped, so a keeper records each acknowledgement
+ * without a system call. A kill of the process loses none of these writes. A crash of the machine may lose those since
+ * the last {@link #force}. The file therefore names the machine's boot, and the next start compares it
+ * ({@link #isExact}). A slot that may lack later acknowledgements is flagged as <i>uncertain</i>.
  *
  * <pre>
- *   slot 0:  format (8 bytes)            boot of the machine that writes (8)     newest entry beside the slots (8)     unused (8)
- *   slot n:  stripe (8), 0 if free       number of the entry id (8)       1 + its ordinal (8), 0 if unknown       1 if later ones may be missing (8)
+ *   offset   slot 0, the header                        every other slot
+ *    0       the constant FORMAT                       the stripe's key; 0 if the slot is free
+ *    8       the boot of the machine that wrote last   the entry id, as one number
+ *   16       the newest entry id that has no slot      the entry's ordinal plus 1; 0 if unknown
+ *   24       unused                                    1 if the slot is uncertain
  * </pre>
  *
- * Any thread may ask for a slot; after that only the stripe's keeper uses it.
+ * <p>Any thread may ask for a slot. After that, only the stripe's keeper uses it.
  */
 public final class AcknowledgedFile implements AutoCloseable {
+    /** The text "tideack1", which identifies the file and its layout. */
     private static final long FORMAT = 0x7469_6465_6163_6b31L;
-    private static final int SLOT = 32;
-    /** Slots in a block, which is here the part of the file that one mapping covers. */
-    private static final int SLOTS = 4_096;
 
-    private static final int BLOCK = SLOTS * SLOT;
+    private static final int SLOT_BYTES = 32;
+    /** The file grows by this many slots at a time, and each such part is mapped on its own. */
+    private static final int SLOTS_PER_MAPPING = 4_096;
+
+    private static final int MAPPING_BYTES = SLOTS_PER_MAPPING * SLOT_BYTES;
+    /** Offset of the header's entry id; see {@link #reached(Position)}. */
     private static final int NEWEST_AT = 2 * Long.BYTES;
 
     private final FileChannel channel;
+    // The state of the file when it was opened; see isKnown(), isExact() and newest().
     private final boolean known;
     private final boolean exact;
     private final Position newest;
@@ -44,27 +57,29 @@ public final class AcknowledgedFile implements AutoCloseable {
     private volatile boolean hasChanged;
 
     // Guarded by this object.
-    private MappedByteBuffer[] blocks = {};
+    private MappedByteBuffer[] mappings = {};
+    /** The number of each stripe's slot, by the stripe's key; see {@link #slot}. */
     private final Map<Long, Integer> slots = new HashMap<>();
+    /** The numbers of the slots in use, with 0 for the header. */
     private final BitSet taken = new BitSet();
 
     private AcknowledgedFile(FileChannel channel, long boot) throws IOException {
         this.channel = channel;
         long size = channel.size();
-        for (long at = 0; at < size || at == 0; at += BLOCK) {
+        for (long at = 0; at < size || at == 0; at += MAPPING_BYTES) {
             grow();
         }
-        MappedByteBuffer first = blocks[0];
+        MappedByteBuffer first = mappings[0];
         // `known`: the file was written by an earlier process. `exact`: that process ran since the machine's last boot,
         // so even its unsynced writes are still in the page cache.
         known = first.getLong(0) == FORMAT;
         exact = known && boot != 0 && first.getLong(Long.BYTES) == boot;
         long highest = known ? first.getLong(NEWEST_AT) : 0;
         taken.set(0);
-        for (int slot = 1; known && slot < blocks.length * SLOTS; slot++) {
-            long stripe = block(slot).getLong(at(slot));
+        for (int slot = 1; known && slot < mappings.length * SLOTS_PER_MAPPING; slot++) {
+            long stripe = mapping(slot).getLong(at(slot));
             if (stripe != 0) {
-                highest = Math.max(highest, block(slot).getLong(at(slot) + Long.BYTES));
+                highest = Math.max(highest, mapping(slot).getLong(at(slot) + Long.BYTES));
                 slots.put(stripe, slot);
                 taken.set(slot);
             }
@@ -101,12 +116,20 @@ public final class AcknowledgedFile implements AutoCloseable {
         return known;
     }
 
-    /** The newest entry of all stripes, of deleted ones too, when the file was opened; {@link Position#ZERO} if there was none. */
+    /**
+     * The newest entry of all stripes, deleted ones included, when the file was opened; {@link Position#ZERO} if there
+     * was none. Every archived event was acknowledged. So if the file is exact, a newer event in an archive shows that
+     * the file was replaced by an older copy.
+     */
     public Position newest() {
         return newest;
     }
 
-    /** Makes sure that {@link #newest} isn't below {@code entry} after the next opening, even if no stripe has that entry. */
+    /**
+     * Stores an entry in the header, so that {@link #newest} is at least that entry at the next start. A start calls
+     * this with the newest archived event. After a restore no slot has that event, and the next start would suspect a
+     * loss.
+     */
     public synchronized void reached(Position entry) {
         if (EventId.fits(entry)) {
             reached(EventId.of(entry).number());
@@ -114,8 +137,8 @@ public final class AcknowledgedFile implements AutoCloseable {
     }
 
     private void reached(long number) {
-        if (number > blocks[0].getLong(NEWEST_AT)) {
-            blocks[0].putLong(NEWEST_AT, number);
+        if (number > mappings[0].getLong(NEWEST_AT)) {
+            mappings[0].putLong(NEWEST_AT, number);
         }
     }
 
@@ -124,8 +147,9 @@ public final class AcknowledgedFile implements AutoCloseable {
     }
 
     /**
-     * Marks in all slots that later acknowledgements may be missing. The mark is stored, because the next process must
-     * know that too.
+     * Flags all slots as uncertain. A start calls this if the file may lack its newest writes, as after a crash of the
+     * machine. The header then already names the new boot. So without stored flags, a start after another kill would
+     * trust slots that are outdated.
      */
     public synchronized void markAllUncertain() {
         slots.forEach((key, slot) -> new Slot(slot, key).setCertain(false));
@@ -136,7 +160,10 @@ public final class AcknowledgedFile implements AutoCloseable {
         return slots.entrySet().stream().anyMatch(slot -> !new Slot(slot.getValue(), slot.getKey()).isCertain());
     }
 
-    /** True if a slot has got an acknowledgement since {@link #forgetChanges}. Doesn't block. */
+    /**
+     * True if a slot has got an acknowledgement since {@link #forgetChanges}. A single server then advances its
+     * progress marks, so that an earlier copy of the directory can be recognized as older. Doesn't block.
+     */
     public boolean hasChanged() {
         return hasChanged;
     }
@@ -150,9 +177,12 @@ public final class AcknowledgedFile implements AutoCloseable {
         return slots.containsKey(stream.number());
     }
 
-    /** The slot of a stripe. Rarely blocks, because {@link #force} makes room ahead. */
+    /**
+     * Returns a stripe's slot, and assigns one if necessary. Rarely blocks, because {@link #force} grows the file
+     * early.
+     */
     public synchronized Slot slot(StripeId stripe) {
-        // A slot's key is the generation's number plus the stripe's index.
+        // A stripe's key is the number of its stream's generation, which is random, plus the stripe's index.
         long key = stripe.stream().generation().number() + stripe.index();
         Integer known = slots.get(key);
         if (known != null) {
@@ -160,11 +190,11 @@ public final class AcknowledgedFile implements AutoCloseable {
         }
         int slot = taken.nextClearBit(0);
         taken.set(slot);
-        if (slot >= blocks.length * SLOTS) {
+        if (slot >= mappings.length * SLOTS_PER_MAPPING) {
             grow();
         }
         slots.put(key, slot);
-        block(slot).putLong(at(slot), key);
+        mapping(slot).putLong(at(slot), key);
         return new Slot(slot, key);
     }
 
@@ -172,56 +202,56 @@ public final class AcknowledgedFile implements AutoCloseable {
     public final class Slot {
         private final int slot;
         private final long key;
-        private final MappedByteBuffer block;
+        private final MappedByteBuffer mapping;
         private final int entryAt;
         private final int ordinalAt;
 
         private Slot(int slot, long key) {
             this.slot = slot;
             this.key = key;
-            block = block(slot);
+            mapping = mapping(slot);
             entryAt = at(slot) + Long.BYTES;
             ordinalAt = entryAt + Long.BYTES;
         }
 
         /** The newest entry known to be acknowledged; {@link Position#ZERO} if there is none. */
         public Position entry() {
-            return position(block.getLong(entryAt));
+            return position(mapping.getLong(entryAt));
         }
 
         /** Ordinal of that entry; negative if none was ever recorded for the stripe. */
         public long ordinal() {
-            return block.getLong(ordinalAt) - 1;
+            return mapping.getLong(ordinalAt) - 1;
         }
 
         /** Records that everything up to {@code entry} is acknowledged. */
         public void acknowledged(Position entry, long ordinal) {
-            block.putLong(entryAt, EventId.fits(entry) ? EventId.of(entry).number() : 0);
-            block.putLong(ordinalAt, ordinal + 1);
+            mapping.putLong(entryAt, EventId.fits(entry) ? EventId.of(entry).number() : 0);
+            mapping.putLong(ordinalAt, ordinal + 1);
             if (!hasChanged) {
                 hasChanged = true;
             }
         }
 
-        /** False if later acknowledgements may be missing. */
+        /** False if the slot is uncertain: later entries than {@link #entry} may have been acknowledged. */
         public boolean isCertain() {
-            return block.getLong(ordinalAt + Long.BYTES) == 0;
+            return mapping.getLong(ordinalAt + Long.BYTES) == 0;
         }
 
         public void setCertain(boolean is) {
-            block.putLong(ordinalAt + Long.BYTES, is ? 0 : 1);
+            mapping.putLong(ordinalAt + Long.BYTES, is ? 0 : 1);
         }
 
-        /** Frees the slot of a deleted stream. */
+        /** Frees the slot of a stream that is deleted or has become idle. */
         public void free() {
             synchronized (AcknowledgedFile.this) {
                 if (slots.remove(key) != null) {
-                    // Keep the stripe's newest entry in slot 0, so that newest() still covers the deleted stream.
-                    reached(block.getLong(entryAt));
+                    // Keep the stripe's newest entry in slot 0, so that newest() still covers this stream.
+                    reached(mapping.getLong(entryAt));
                     setCertain(true);
-                    block.putLong(ordinalAt, 0);
-                    block.putLong(entryAt, 0);
-                    block.putLong(at(slot), 0);
+                    mapping.putLong(ordinalAt, 0);
+                    mapping.putLong(entryAt, 0);
+                    mapping.putLong(at(slot), 0);
                     taken.clear(slot);
                 }
             }
@@ -232,42 +262,45 @@ public final class AcknowledgedFile implements AutoCloseable {
     public void force() {
         MappedByteBuffer[] all;
         synchronized (this) {
-            // Grow once the first free slot lies in the second half of the last block.
-            if (taken.nextClearBit(0) > (blocks.length - 1) * SLOTS + SLOTS / 2) {
+            // Grow once the first free slot lies in the second half of the last mapping.
+            if (taken.nextClearBit(0) > (mappings.length - 1) * SLOTS_PER_MAPPING + SLOTS_PER_MAPPING / 2) {
                 grow();
             }
-            all = blocks;
+            all = mappings;
         }
-        for (MappedByteBuffer block : all) {
-            block.force();
+        for (MappedByteBuffer mapping : all) {
+            mapping.force();
         }
     }
 
-    /** Adds a block. Its zeros are written first, because a mapping without room on the disk would end the process. */
+    /**
+     * Extends the file by one mapping. Zeros are written first, so that a full disk fails here with an exception. A
+     * write to a mapping for which the disk has no room would end the process.
+     */
     private void grow() {
-        long start = (long) blocks.length * BLOCK;
+        long start = (long) mappings.length * MAPPING_BYTES;
         try {
             long size = channel.size();
-            ByteBuffer zeros = ByteBuffer.allocate((int) Math.max(0, start + BLOCK - size));
+            ByteBuffer zeros = ByteBuffer.allocate((int) Math.max(0, start + MAPPING_BYTES - size));
             while (zeros.hasRemaining()) {
                 if (channel.write(zeros, size + zeros.position()) == 0) {
                     throw new IOException("nothing could be written");
                 }
             }
-            MappedByteBuffer[] more = Arrays.copyOf(blocks, blocks.length + 1);
-            more[blocks.length] = channel.map(FileChannel.MapMode.READ_WRITE, start, BLOCK);
-            blocks = more;
+            MappedByteBuffer[] more = Arrays.copyOf(mappings, mappings.length + 1);
+            more[mappings.length] = channel.map(FileChannel.MapMode.READ_WRITE, start, MAPPING_BYTES);
+            mappings = more;
         } catch (IOException e) {
             throw Disk.failed("what is acknowledged last can't be written down", e);
         }
     }
 
-    private MappedByteBuffer block(int slot) {
-        return blocks[slot / SLOTS];
+    private MappedByteBuffer mapping(int slot) {
+        return mappings[slot / SLOTS_PER_MAPPING];
     }
 
     private static int at(int slot) {
-        return slot % SLOTS * SLOT;
+        return slot % SLOTS_PER_MAPPING * SLOT_BYTES;
     }
 
     @Override

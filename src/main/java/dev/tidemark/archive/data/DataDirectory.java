@@ -23,8 +23,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The data directory, held by this process alone. A file lock on {@code lock} keeps others out as long as the process lives, and {@code id}
- * holds the directory's random name. Other users of the machine can't look into the directory. All calls block.
+ * A server's data directory, held by this process alone. Other users of the machine can't look into it. All calls
+ * block. This class knows these entries:
+ *
+ * <pre>
+ *   lock           has a file lock that keeps other processes out while this one lives, and this one's pid
+ *   id             the directory's random name, and the version of its stored format ({@link IdFile})
+ *   reservation    the limit of assigned ids, and how the server stopped ({@link ReservationFile})
+ *   acknowledged   each stripe's newest acknowledged entry ({@link AcknowledgedFile})
+ *   deleted        the streams that were deleted ({@link DeletedFile})
+ *   archive/       the archives of the streams
+ *   redis/         the files of a Redis that the server runs itself
+ * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
     /** The folder that {@link #fillArchive} writes to, and that an interrupted call leaves behind. */
@@ -39,12 +49,12 @@ public final class DataDirectory implements AutoCloseable {
     private static final String RESERVATION = "reservation";
     private static final String ARCHIVE = "archive";
     private static final String REDIS = "redis";
-    /** Name that no stream's folder has. */
+    /** The file that {@link #tryArchive} writes among the streams' folders. No stream's folder has this name. */
     private static final String PROBE = ".probe";
 
     /**
-     * Directories that this process holds. Their lock files must not be opened again: when any channel to a lock file closes, the system
-     * gives up the lock.
+     * The directories that this process holds. A second attempt to open one is refused without touching its lock file.
+     * Closing any channel to that file would make the operating system release the process's lock.
      */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -124,7 +134,10 @@ public final class DataDirectory implements AutoCloseable {
         Files.delete(probe);
     }
 
-    /** Removes the copies of events that a killed process was writing. No sweep would find them. */
+    /**
+     * Removes the temporary files that a killed process was writing. They hold copies of events, and the sweep of a
+     * later erasure wouldn't find them.
+     */
     private static void removeUnfinished(Path path) throws IOException {
         Disk.deleteTree(path.resolve(UNFINISHED_ARCHIVE));
         for (Path file : Disk.entries(path)) {
@@ -197,7 +210,7 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Opens the lock file and takes the lock, without waiting.
      *
-     * @param toRead true for a lock that several may have, and for which nothing is written
+     * @param toRead true for a shared lock, which several readers may hold, and which needs no write access
      */
     private static FileChannel lock(Path path, boolean toRead) throws IOException {
         Set<StandardOpenOption> options = toRead
@@ -239,6 +252,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Returns the pid in the lock file as an addition to an error message; empty if the file has none. */
     private static String owner(FileChannel lockFile) throws IOException {
         ByteBuffer text = ByteBuffer.allocate(32);
         if (lockFile.read(text, 0) <= 0) {
@@ -293,9 +307,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * The path, with the host and a hash that distinguish this directory from a copy, even from one in a container with
-     * the same path and host name. A different value after a restart means little, because machines, disks and
-     * containers change.
+     * Describes where this directory is, for example {@code /data on host1 (5f3a9c)}. The hash covers the directory's
+     * device and inode, and the machine's boot. So a copy has another text, even in a container with the same path and
+     * host name. A changed text doesn't prove a copy, because a reboot or a new container may change it too.
      */
     public String location() {
         Object file;
@@ -338,7 +352,10 @@ public final class DataDirectory implements AutoCloseable {
         void write(Path directory) throws IOException;
     }
 
-    /** Fills a new data directory with archives, atomically. */
+    /**
+     * Fills the empty archive folder of a new data directory. The archives are written to another folder, which is then
+     * renamed. So a kill leaves all of them or none.
+     */
     public void fillArchive(Archives archives) throws IOException {
         Path unfinished = path().resolve(UNFINISHED_ARCHIVE);
         Disk.deleteTree(unfinished);

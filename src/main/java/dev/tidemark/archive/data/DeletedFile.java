@@ -16,12 +16,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The generations of the streams that a single server has deleted, 8 bytes each. They distinguish a deleted stream that an older copy of
- * Redis names from a stream whose disk isn't mounted. A generation is random, so it reveals nothing of its stream, and damaged bytes name no
- * stream. A full file replaces the one before it. All calls block; one thread at a time.
+ * A file that lists the streams that a single server has deleted. All calls block; one thread at a time.
+ *
+ * <p>A start may find a stream in Redis that has no files. Either the stream was deleted, and Redis has gone back to an
+ * older copy. Or the stream exists, and its disk isn't mounted. This list decides between the two, so that the start
+ * repeats the deletion only in the first case.
+ *
+ * <p>Each entry is the stream's generation, a random number of 8 bytes. So the list reveals no names, and needs no
+ * checksum: a damaged entry is very unlikely to match any stream. A full file is renamed to {@code deleted.old}, which
+ * replaces the previous file of that name. Look-ups search both files.
  */
 public final class DeletedFile {
-    /** At least so many of the newest deletions are known, and at most twice as many. */
+    /** Number of entries in a full file. The two files keep between one and two times as many deletions. */
     static final int KEPT = 1_000_000;
 
     private final Path file;
@@ -55,7 +61,7 @@ public final class DeletedFile {
         }
     }
 
-    /** Overwrites the part of a number that a failed write has left. */
+    /** Appends after the last whole entry. If a failed write has left a part of an entry, that part is overwritten. */
     private void append(ByteBuffer numbers) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             long end = channel.size() / Long.BYTES * Long.BYTES;

@@ -3,8 +3,12 @@ package dev.tidemark.archive.data;
 import dev.tidemark.archive.ArchiveException;
 
 /**
- * The free bytes that each kind of write leaves on the archive's disk. Writes that add data stop first, so that the writes which lead to
- * free space still have room. None fills the disk, because a mapped write would end the process then.
+ * The <i>reserves</i> of the archive's disk: each kind of write is refused if it would leave fewer free bytes than its
+ * reserve.
+ *
+ * <p>As the disk fills, the writes stop in the order of the constants below. Writes that add data stop first.
+ * Deletions, retention and compaction can go on, because they must write a little before they free space. No write may
+ * fill the disk, because a write to a memory-mapped file would then end the process.
  */
 public final class DiskReserve {
     /** The reserve for writes of events, and for new young streams. */
@@ -15,13 +19,16 @@ public final class DiskReserve {
      */
     public static final long FOLDER_BYTES = 48L << 20;
     /**
-     * The reserve for changes and deletions of young streams, and for retention. The rest lets a compaction copy one
-     * file.
+     * The reserve for changes and deletions of young streams, and for retention. These writes leave enough room for a
+     * compaction to copy one file of the shared queue.
      */
     public static final long CHANGE_BYTES = 32L << 20;
     /** The reserve for a compaction. */
     public static final long COMPACTION_BYTES = 8L << 20;
-    /** The reserve for the index of the shared queue, for which a compaction waits, and for a repair of that queue. */
+    /**
+     * The smallest reserve. It applies to the index of the shared queue, because a compaction waits until that index is
+     * written. It also applies to a repair of that queue.
+     */
     public static final long LAST_BYTES = 4L << 20;
 
     private DiskReserve() {}

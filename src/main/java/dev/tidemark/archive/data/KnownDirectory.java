@@ -21,8 +21,9 @@ public final class KnownDirectory {
     private final Path path;
     private final @Nullable StreamId stream;
 
+    /** The directory's device and inode; null until the first successful {@link #check}. */
     private volatile @Nullable Object key;
-    /** Time of the folder's last change when the stream's record was read. */
+    /** The folder's modification time when the stream's record was last verified. A new time causes a new check. */
     private volatile @Nullable FileTime read;
 
     /** @param stream the stream whose folder this is; null if it isn't one */

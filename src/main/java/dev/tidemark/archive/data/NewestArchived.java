@@ -12,12 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest event of all archives, in the file {@value #FILE} beside them. The archives may lie on a disk of their own. If the rest of the
- * data directory comes back older than the archives, this file proves that at once, for all streams. Each fold writes the file without
- * an fsync, so after a power loss it may be some seconds old. Any thread.
+ * The id of the newest event of all archives, in the file {@value #FILE} of their root folder. Any thread.
+ *
+ * <p>The archives may lie on a disk of their own. The rest of the data directory may then be replaced by an older copy,
+ * while the archives stay. A start notices that because this event is newer than the other files allow. It needn't open
+ * any stream's archive for that.
+ *
+ * <p>Each fold writes the file without an fsync, so after a power loss it may be some seconds old. The second number
+ * serves as a checksum:
  *
  * <pre>
- *   number of the event id (8 bytes)      its complement (8)
+ *   the event id as a number (8 bytes)      its bitwise complement (8 bytes)
  * </pre>
  */
 public final class NewestArchived {
@@ -37,7 +42,10 @@ public final class NewestArchived {
         newest = read();
     }
 
-    /** The newest event by now, also if a restore has written it since this object was made; {@link Position#ZERO} if there is none. */
+    /**
+     * The newest event; {@link Position#ZERO} if there is none. Reads the file again, because a restore may have
+     * written it since this object was made.
+     */
     public synchronized Position current() {
         newest = Position.max(newest, read());
         return newest;

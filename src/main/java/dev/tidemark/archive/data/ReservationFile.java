@@ -19,16 +19,26 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file with a data directory's reservation of ids: a time below which ids may have been assigned. A restart
- * continues above it, so no id is assigned twice. Calls block unless they say otherwise; one thread at a time.
+ * The file with a data directory's <i>reservation</i> of ids: a time below which ids may have been assigned. An id
+ * begins with a time, and a restart continues above the reservation, so no id is assigned twice.
  *
- * <p>The file also holds what the next start needs to decide if events may be lost: how the server stopped, which Redis
- * process had the events, and any loss that an earlier start suspected. The start combines this with
- * {@link AcknowledgedFile}, a second file with each stripe's newest acknowledged entry. Two unrelated values are stored
- * too, because this file is written regularly: {@link Progress} and {@link #lastRunMs}.
+ * <ol>
+ *   <li>A start calls {@link #read} to learn the previous process's limit, and how that process stopped.
+ *   <li>The running server calls {@link #write} with a limit in the future, and raises the limit before its ids get
+ *       there. After a kill, the last limit is thus above all ids.
+ *   <li>A clean stop writes once more. It sets {@code clean}, and lowers the limit to just above the last id that was
+ *       used.
+ * </ol>
+ *
+ * <p>The file also helps the next start to decide if events may be lost. It names the Redis process that had the
+ * events, and any loss that an earlier start suspected. The start combines this with {@link AcknowledgedFile}, a second
+ * file with each stripe's newest acknowledged entry. Two unrelated values are stored too, because this file is written
+ * regularly: {@link Progress} and {@link #lastRunMs}.
  *
  * <p>In a cluster, each owner of a shard starts on a new directory. There the file's text travels to the next owner
  * through Redis ({@link #restore}), or after a clean stop through the tier ({@link #inherit}).
+ *
+ * <p>Calls block unless they say otherwise; one thread at a time.
  */
 public final class ReservationFile {
     /**
@@ -44,7 +54,7 @@ public final class ReservationFile {
     /** The highest reservation limit so far. The current limit may be lower, because a clean stop lowers it. */
     private volatile long highestMs;
 
-    /** True if the text came from another data directory. */
+    /** True if {@link #restore} has filled the file with the text of a previous owner. */
     private boolean restored;
 
     /** False once writes are no longer fsynced; see {@link #restore}. */
@@ -55,7 +65,7 @@ public final class ReservationFile {
     /** The reservation that this process has written last, for {@link #rewrite}. */
     private @Nullable Reservation written;
 
-    /** The time that the file has now as the shard's last time of running; 0 if it has none. */
+    /** The value of {@link #lastRunMs()} that the file has now. */
     private volatile long lastRunMs;
 
     /** Supplies the value of {@link #lastRunMs} for each write. Returns 0 until {@link #setRunClock} is called. */
@@ -131,9 +141,11 @@ public final class ReservationFile {
     }
 
     /**
-     * The reservation that was written last, or null if there never was one.
+     * Reads the reservation that was written last; null if there never was one. Also loads {@link #highestMs()},
+     * {@link #lastRunMs()} and {@link #progress()}.
      *
-     * @throws ArchiveException if there is a file that can't be read. That never counts as "nothing", because ids could be given twice
+     * @throws ArchiveException if the file exists but can't be read. Treating such a file as missing could assign ids
+     *     twice
      */
     public synchronized @Nullable Reservation read() {
         try {
@@ -203,11 +215,12 @@ public final class ReservationFile {
     }
 
     /**
-     * The highest reservation limit that was ever read or written. An archived event above it shows that the archive is
-     * newer than this file.
+     * The highest reservation limit that was ever read or written. Every id lies below this limit. So an archived event
+     * above it shows that this file was replaced by an older copy.
      *
-     * <p>Versions without an {@link AcknowledgedFile} didn't store this value, so it is 0 after them. A value above 0
-     * thus also shows a start that the directory should have such a file, and that a missing one was lost.
+     * <p>A start also uses the value to interpret a missing {@link AcknowledgedFile}. Early versions wrote neither that
+     * file nor this value. So 0 means that the file may never have existed, and a higher value means that the file was
+     * lost.
      */
     public synchronized long highestMs() {
         return highestMs;

@@ -40,10 +40,16 @@ public final class ArchiveTotals {
 
     private final Map<Integer, Counter> stripes = new TreeMap<>();
 
-    /** Counts the events of a stripe without making an object for each. */
+    /**
+     * The counts of one stripe. A {@link StripeCount} is immutable, so adding each event to one would allocate an
+     * object per event. Events are counted in plain fields instead, and {@link #now} combines the two.
+     */
     private static final class Counter {
+        /** The counts at the start or at the last waypoint that was read, plus the missing ordinals since. */
         private StripeCount before = StripeCount.NONE;
+        /** Number of events that {@link #before} lacks. */
         private long events;
+        /** The highest ordinal of those events. */
         private long last;
 
         StripeCount now() {
@@ -51,7 +57,7 @@ public final class ArchiveTotals {
         }
     }
 
-    /** The totals of an archive whose files aren't known. */
+    /** Builds totals from the last event and the stripes' counts alone. The fields about files stay empty. */
     public static ArchiveTotals of(Position last, Map<Integer, StripeCount> counts) {
         ArchiveTotals totals = new ArchiveTotals();
         totals.last = last;
@@ -123,7 +129,12 @@ public final class ArchiveTotals {
         wrote(newEnd, 1);
     }
 
-    /** Counts an excerpt with that {@link Excerpt#span}. */
+    /**
+     * Counts an excerpt towards the size of the current file. Its events or ordinals are counted by other calls.
+     *
+     * @param newEnd the offset in the file at which the excerpt ends
+     * @param span the number of events in a block; 1 for any other excerpt
+     */
     public void wrote(long newEnd, int span) {
         count++;
         sinceWaypoint += span;
@@ -161,12 +172,16 @@ public final class ArchiveTotals {
         }
     }
 
+    /** Counts ordinals without events: as lost if {@code lost} is true, otherwise as void. */
     public void missing(int stripe, OrdinalRange range, boolean lost) {
         Counter counter = counter(stripe);
         counter.before = counter.before.missing(range, lost);
     }
 
-    /** Counts an excerpt that was read. A waypoint has the totals of everything before it. */
+    /**
+     * Counts an excerpt that was read, and that ends at the offset {@code newEnd}. A waypoint replaces the totals with
+     * its own, so a reader can begin at any waypoint.
+     */
     public void read(Excerpt excerpt, long newEnd) {
         wrote(newEnd, excerpt.span());
         Block block = excerpt.block();

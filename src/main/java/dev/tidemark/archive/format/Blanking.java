@@ -13,8 +13,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Replaces the erased events in excerpts with blanks. Each excerpt maps to exactly one excerpt, so all numbers and
- * totals stay valid. One thread.
+ * Replaces the erased events in excerpts with blanks. A block is decompressed for that, and compressed again. Each
+ * excerpt becomes exactly one excerpt with the same events, so the numbers of excerpts and the counts in waypoints stay
+ * valid. One thread.
  */
 public final class Blanking {
     private final Erasure erasure;
@@ -26,6 +27,8 @@ public final class Blanking {
 
     /** True if an excerpt still has an erased payload. */
     public boolean changes(Excerpt excerpt) {
+        // stampIn() is above 0 if an erasure touches the excerpt's range of ids. That check comes first, because
+        // anyPart() decompresses a block to look at each of its events.
         return excerpt.hasEvents()
                 && erasure.stampIn(excerpt.before(), excerpt.key()) > 0
                 && excerpt.anyPart(part -> erasure.covers(part.key())
@@ -92,6 +95,7 @@ public final class Blanking {
         }
     }
 
+    /** Encodes each event of an excerpt on its own, with {@code applied}, so that two blocks can be compared. */
     private List<ByteBuffer> parts(Excerpt excerpt, Erasure applied) {
         List<ByteBuffer> parts = new ArrayList<>();
         excerpt.eachPart(part -> {

@@ -34,17 +34,37 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reusable buffer with one excerpt, and accessors for its fields. {@link ExcerptCodec} draws the layout. The next
- * read overwrites the content. Not thread-safe.
+ * A reusable buffer with one excerpt, which is one record of an archive file, and accessors for its fields.
+ * {@link ExcerptCodec} draws the layout, which explains all offsets here. Not thread-safe.
+ *
+ * <p>A reader copies bytes from a file into {@link #room}, and calls {@link #check}. Then it asks for the excerpt's
+ * kind, and uses the accessors of that kind. Most accessors don't check the kind. The next read overwrites the content.
+ *
+ * <ul>
+ *   <li>An <i>event</i> ({@link #hasEvents}, without a {@link #block()}) is one uncompressed event.
+ *   <li>A <i>block</i> ({@link #block()}) is several events, compressed together.
+ *   <li><i>Missing ordinals</i> ({@link #isMissing}) have no events. Their events were lost, or their appends refused.
+ *   <li>A <i>waypoint</i> ({@link #isWaypoint}) has the archive's totals up to its place.
+ *   <li>A part of a <i>producer checkpoint</i> ({@link #isProducers}) lists recent requests, so that their retries are
+ *       recognized after a restart.
+ * </ul>
+ *
+ * <p>Every excerpt has a {@link #key}, a position by which the file is sorted. A <i>cycle</i> is the number of a roll
+ * file's day or hour, and identifies the file. An <i>old</i> waypoint was written by an earlier version, and lacks some
+ * fields at its end.
  */
 public final class Excerpt {
     private final CRC32C crc = new CRC32C();
     private byte[] bytes = new byte[ExcerptCodec.BUFFER_AT_FIRST];
     private int length;
+    /** The content type that was decoded last; see {@link #type}. */
     private String lastType = ContentType.JSON;
     /** Null unless the excerpt is a block. */
     private @Nullable Block block;
-    /** The block that was inflated last. A page often ends inside a block, and the next page comes soon. */
+    /**
+     * The events of the block that was decompressed last. A reader's page often ends inside a block, and its next page
+     * then needs the same block.
+     */
     private WeakReference<BlockRows> inflated = new WeakReference<>(null);
 
     /** Returns a buffer for an excerpt of {@code wanted} bytes. Fill it, and then call {@link #check}. */
@@ -113,8 +133,8 @@ public final class Excerpt {
     }
 
     /**
-     * Number of events in a block; 1 for any other kind. Distances in an archive are counted in this unit, because that
-     * bounds their bytes.
+     * Number of events in a block; 1 for any other kind. Distances in an archive, such as that between two waypoints,
+     * are sums of spans. A count of excerpts would say little about a distance, because one block may hold many events.
      */
     public int span() {
         return block == null ? 1 : block.count();
@@ -125,7 +145,7 @@ public final class Excerpt {
         return block == null ? key() : block.first();
     }
 
-    /** Decompresses a block of this reader. The last result is cached. */
+    /** Decompresses a block that was read into this buffer, and returns its events. The last result is cached. */
     public BlockRows rows(Block of) {
         BlockRows rows = inflated.get();
         if (rows == null || !Arrays.equals(rows.block().bytes(), of.bytes())) {
@@ -149,8 +169,9 @@ public final class Excerpt {
     }
 
     /**
-     * True if any part matches. The parts of a block are its events, each as its own excerpt that is valid during the
-     * call. Any other excerpt is its only part.
+     * Tests the events of a block one by one, and returns true at the first match. Each event is passed as an excerpt
+     * of its own, a <i>part</i>, which is valid only during the call. An excerpt that isn't a block is tested itself.
+     * These parts have nothing to do with the parts of a checkpoint.
      */
     public boolean anyPart(Predicate<Excerpt> wanted) {
         if (block == null) {
@@ -190,7 +211,10 @@ public final class Excerpt {
         return kind() == ExcerptCodec.WAYPOINT;
     }
 
-    /** True for a waypoint that stands for excerpts that couldn't be copied. */
+    /**
+     * True for a waypoint that marks a hole. When a damaged file is copied, such a waypoint takes the place of the
+     * unreadable excerpts, so that readers of the copy still get a gap.
+     */
     public boolean marksHole() {
         return isWaypoint() && has(ExcerptCodec.HOLE);
     }
@@ -200,6 +224,7 @@ public final class Excerpt {
         return hasEvents() ? firstKey().previous() : key();
     }
 
+    /** The stripe of an event, of a block's first event, of missing ordinals, or of a checkpoint's requests. */
     public int stripe() {
         return intAt(bytes, ExcerptCodec.STRIPE_AT);
     }
@@ -226,19 +251,22 @@ public final class Excerpt {
         return longAt(bytes, HEAD_BYTES);
     }
 
-    /** The ordinals in an excerpt of missing ones. */
+    /** The range of ordinals in an excerpt of missing ordinals. */
     public OrdinalRange ordinals() {
         return new OrdinalRange(longAt(bytes, HEAD_BYTES), longAt(bytes, HEAD_BYTES + 8));
     }
 
+    /** True for missing ordinals whose events were lost. False for void ordinals, and for all other kinds. */
     public boolean isLost() {
         return isMissing() && has(ExcerptCodec.LOST);
     }
 
+    /** For missing ordinals, the position after which their gap begins. */
     public Position missingAfter() {
         return position(HEAD_BYTES + 16);
     }
 
+    /** For missing ordinals, the last position of their gap. */
     public Position missingThrough() {
         return position(HEAD_BYTES + 32);
     }
@@ -248,17 +276,19 @@ public final class Excerpt {
         return longAt(bytes, HEAD_BYTES);
     }
 
-    /** Bytes of the roll files before a waypoint's own. */
+    /** For a waypoint, the total bytes of all roll files before the one that it lies in. */
     long earlierBytes() {
         return longAt(bytes, HEAD_BYTES + 8);
     }
 
-    /** Cycle of the file before a waypoint's own, or {@link RollFiles#NONE}. */
+    /** For a waypoint, the cycle of the previous roll file; {@link RollFiles#NONE} if there is none. */
     public int fileBefore() {
         return (int) longAt(bytes, HEAD_BYTES + 16);
     }
 
-    /** Cycle of a waypoint's own file; {@link RollFiles#NONE} in an old waypoint, which doesn't store it. */
+    /**
+     * The cycle of the file that a waypoint was written to; {@link RollFiles#NONE} for an old waypoint or another kind.
+     */
     public int cycle() {
         return isWaypoint() && has(ExcerptCodec.CYCLE) ? (int) longAt(bytes, length - 16) : RollFiles.NONE;
     }
@@ -269,8 +299,8 @@ public final class Excerpt {
     }
 
     /**
-     * Counts of each stripe before a waypoint. An old waypoint has only the last ordinals, and all lower ones are
-     * assumed to be present.
+     * For a waypoint, each stripe's counts of archived, lost and void ordinals so far. An old waypoint has only each
+     * stripe's last ordinal. All lower ordinals are then assumed to be archived events.
      */
     public Map<Integer, StripeCount> stripesBefore() {
         // After the fixed fields come 12 bytes for each stripe (its number and last ordinal), the producers' bounds,
@@ -297,7 +327,7 @@ public final class Excerpt {
         return counts;
     }
 
-    /** Copies the bounds of producers' requests from a waypoint. */
+    /** Copies a waypoint's {@link ProducerBounds} into {@code bounds}. An old waypoint has none, which gives zeros. */
     void takeProducersBefore(ProducerBounds bounds) {
         int at = ExcerptCodec.WAYPOINT_BYTES + 12 * intAt(bytes, ExcerptCodec.WAYPOINT_BYTES - 4);
         if (length < at + ExcerptCodec.BOUNDS_BYTES) {
@@ -339,7 +369,7 @@ public final class Excerpt {
         return has(ExcerptCodec.ENTRY) ? position(HEAD_BYTES + 8) : key();
     }
 
-    /** The ordinals of refused appends that this event marks as void. */
+    /** The ordinals of refused appends before this event. The event lists them, so that they don't count as lost. */
     public List<OrdinalRange> voidedOrdinals() {
         return has(ExcerptCodec.VOIDED) ? extras(extrasAt(typeAt())).voided() : List.of();
     }
@@ -349,13 +379,16 @@ public final class Excerpt {
         return has(ExcerptCodec.PRODUCER);
     }
 
-    /** The request that an event with a producer begins; null if the event's id wasn't assigned here. */
+    /**
+     * Describes the producer's request whose first event this is. Null if the event has no producer, or if its id
+     * doesn't have the form of Tidemark's own ids.
+     */
     @Nullable
     public StoredRequest storedRequest() {
         return StoredRequest.of(key(), entry(), extras(extrasAt(typeAt())));
     }
 
-    /** Weight of an event towards the bytes of a page. */
+    /** The number of bytes that an event counts towards the size limit of a reader's page. */
     public long weight() {
         int type = typeAt();
         return ArchivePage.weight(type(type), length - payloadAt(extrasAt(type)));
@@ -426,7 +459,8 @@ public final class Excerpt {
         return new Position(longAt(bytes, at), longAt(bytes, at + 8));
     }
 
-    // The fields of an event follow each other. Those that the flags don't announce take no room.
+    // The next three methods compute offsets in an event. An optional field is present only if its flag is set, so each
+    // offset depends on the fields before it. A text takes 2 bytes for its length, and a position takes 16.
 
     private int typeAt() {
         return HEAD_BYTES + 8 + (has(ExcerptCodec.ENTRY) ? 16 : 0) + (has(ExcerptCodec.TIME) ? 8 : 0);
@@ -476,6 +510,7 @@ public final class Excerpt {
         return new EventExtras(producer, request, voided(at), sequence);
     }
 
+    /** Decodes an event's void ordinals: a count, and then the first and last ordinal of each range. */
     private List<OrdinalRange> voided(int start) {
         if (!has(ExcerptCodec.VOIDED)) {
             return List.of();
@@ -489,7 +524,7 @@ public final class Excerpt {
         return ranges;
     }
 
-    /** The type's text. The last string is used again, since neighbours mostly have the same type. */
+    /** Decodes an event's content type. Neighbours mostly have the same type, so the last string is used again. */
     private String type(int at) {
         if (!has(ExcerptCodec.TYPE)) {
             return ContentType.JSON;
@@ -518,7 +553,10 @@ public final class Excerpt {
         return "excerpt of kind " + kind() + " at " + keyMs() + "-" + keySeq() + ", " + length + " bytes";
     }
 
-    /** True if this excerpt may stand after an event in a file. Only an excerpt without events may share that event's position. */
+    /**
+     * True if this excerpt is in order after an event with the given id. Events must have higher ids. An excerpt
+     * without events may also have that id as its key.
+     */
     public boolean mayFollow(Position event) {
         int order = block() == null ? compareKey(event) : firstKey().compareTo(event);
         return order > 0 || (order == 0 && !hasEvents());

@@ -21,10 +21,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes excerpts, of which an archive consists. {@link Excerpt} reads them. Not thread-safe.
+ * Encodes excerpts, the records of an archive file. {@link Excerpt} decodes them. Each call, such as {@link #block},
+ * encodes one excerpt into a reused buffer. The caller then takes it from {@link #bytes()}. Not thread-safe.
  *
- * <p>Numbers are little-endian. Every excerpt starts alike. Keys never fall from one excerpt to the next, so that a binary search over all
- * kinds finds a position:
+ * <p>Numbers are little-endian. The drawings show byte offsets; i32, i64 and u16 are integers of that many bits. A text
+ * is a u16 length and then its bytes. A field with a name in brackets is present only if that flag is set.
+ *
+ * <p>All five kinds begin with the same head of 32 bytes. Its CRC covers the whole excerpt except the CRC itself. Its
+ * <i>key</i> is a position. Keys never fall from one excerpt to the next, so that a binary search over all kinds finds a
+ * position:
  *
  * <pre>
  *   0       1      2       3      4           8            12        16        24
@@ -33,26 +38,28 @@ import org.jspecify.annotations.Nullable;
  *  |   1   |      |       |      | of 0-3, 8-| whole, i32 |   i32   |   i64   |   i64   |
  *  +-------+------+-------+------+-----------+------------+---------+---------+---------+
  *
- *  kind 1, event. The key is the event id. Fields that no flag announces are left out.
+ *  kind 1, event. The key is the event id. The offsets are those of an event with all optional fields.
  *  32        40          56     64         +2+n    +2+n   +8     +8     +4         +16 each
  *  +---------+-----------+------+-----------+-------------+------+------+----------+---------+---------+
  *  | ordinal | entry id  | time | type      | producer id | epoch| seq  | count of | first,  | payload |
  *  |   i64   | 2 x i64   | i64  | u16, ASCII| u16, UTF-8  | i64  | i64  | voided   | last    | to the  |
  *  |         | [ENTRY]   |[TIME]| [TYPE]    |        [PRODUCER]         |  [VOIDED, i32]     | end     |
  *  +---------+-----------+------+-----------+---------------------------+--------------------+---------+
- *  With flag 64, REQUEST, a mark follows the producer's seq: {@link RequestBytes} draws it.
- *  With flag 128, SEQUENCE, a text (u16, UTF-8) stands before the voided ordinals.
+ *  With flag 64, REQUEST, the request's body hash and ids follow the producer's seq: {@link RequestBytes} draws them.
+ *  With flag 128, SEQUENCE, a text (u16, UTF-8) comes before the voided ordinals.
  *
- *  kind 2, missing ordinals. The key is the id of the event before it. Flag 1: lost (without it: void, never acknowledged).
+ *  kind 2, missing ordinals: a range of ordinals without events, and the two positions between which they lie. The key
+ *  is the id of the event before it. With flag 1, LOST, the events were lost. Without it, the ordinals are void.
  *  32        40       48                 64
  *  +---------+--------+------------------+--------------------+
  *  | first   | last   | after (ms, seq)  | through (ms, seq)  |
  *  | ordinal | ordinal|                  |                    |
  *  +---------+--------+------------------+--------------------+
  *
- *  kind 3, producer checkpoint: all requests of producers that are remembered at this place, so that nobody needs to search
- *  before it. A checkpoint comes in parts, one after the other, and only counts if all parts are there. The key is the id of
- *  the event before it. The stripe is that of the requests ({@link RequestBytes}).
+ *  kind 3, producer checkpoint: all requests that the stream remembers at this place, to recognize their retries. A
+ *  search for such requests can begin here. A checkpoint is split into consecutive excerpts, its parts, and is valid
+ *  only if all parts are there. The key is the id of the event before it. The stripe is that of the requests, which
+ *  {@link RequestBytes} draws.
  *  32       36        40      44
  *  +--------+---------+-------+----------------------+
  *  | number | of how  | count | requests             |
@@ -60,24 +67,26 @@ import org.jspecify.annotations.Nullable;
  *  | part   | parts   |       |                      |
  *  +--------+---------+-------+----------------------+
  *
- *  kind 4, waypoint: totals of the archive before it, so that totals and holes are known without reading everything. Every roll
- *  file begins with a waypoint, and another comes after some thousand excerpts. The key is the id of the event before it.
+ *  kind 4, waypoint: the archive's totals so far, so that totals and holes are known without reading everything. Every
+ *  roll file begins with a waypoint, and another comes after some thousand events. The key is the id of the event
+ *  before it. A cycle is the number of a roll file's day or hour.
  *  32        40        48            56      60
  *  +---------+---------+-------------+-------+---------------------------+
  *  | events  | bytes of| cycle of the| count | stripe i32, last ordinal  |
  *  | so far  | earlier | file before,|  i32  | i64, for each             |
  *  |   i64   | files   | i64, or -1  |       |                           |
  *  +---------+---------+-------------+-------+---------------------------+
- *  After them come two keys, (ms, seq) each: the bounds of the part that the requests of producers are known from
- *  ({@link ProducerBounds}); zero if there is none. Then follow the counts of each stripe above, in the same order
- *  ({@link StripeCount}), i64 each: archived before there were counts, events, lost ordinals, voided ones. With flag 2, CYCLE,
- *  the waypoint's own cycle follows, i64, so that a renamed file is noticed. With flag 1, GENERATION, the last 8 bytes are the
- *  number of the stream's generation, i64, so that another stream's file is noticed.
- *  With flag 4, HOLE, the waypoint stands in a copy for excerpts that couldn't be read. Its key is the end of that gap, and its
- *  totals lack their events.
+ *  These fields follow. A waypoint of an earlier version may end before any of them.
+ *  - Two keys, (ms, seq) each: the range to read to restore the requests of producers ({@link ProducerBounds}).
+ *  - Four i64 for each stripe above, in the same order ({@link StripeCount}): the ordinals that an earlier version
+ *    archived without counting, events, lost ordinals, and void ordinals.
+ *  - With flag 2, CYCLE, the cycle of the waypoint's own file, i64, so that a renamed file is noticed.
+ *  - With flag 1, GENERATION, the number of the stream's generation, i64, so that another stream's file is noticed.
+ *  Flag 4, HOLE, occurs in the copy of a damaged file. The waypoint takes the place of excerpts that couldn't be read.
+ *  Its key is the end of their gap, and its totals lack their events.
  *
- *  kind 5, block: some events with rising ids, as a {@link Block} from byte 32 on. The key is the id of the last one, and the
- *  stripe that of the first. Its version is 2, so a reader that doesn't know blocks reports a gap.
+ *  kind 5, block: some events with rising ids, as a {@link Block} from byte 32 on. The key is the id of the last one,
+ *  and the stripe that of the first. Its version is 2, so a reader that doesn't know blocks reports a gap.
  * </pre>
  *
  * Readers skip kinds that they don't know. An excerpt of another version counts as damaged.
@@ -85,6 +94,7 @@ import org.jspecify.annotations.Nullable;
 public final class ExcerptCodec {
     public static final byte VERSION = 1;
 
+    // The kinds of excerpt.
     static final byte EVENT = 1;
     static final byte MISSING = 2;
     static final byte PRODUCERS = 3;
@@ -92,34 +102,52 @@ public final class ExcerptCodec {
     static final byte BLOCK = 5;
     static final byte VERSION_OF_BLOCKS = 2;
 
+    /** Flag of an event whose own time was at or below the frontier when it arrived. No field belongs to this flag. */
     static final int LATE = 1;
+    /** Flag of an event whose entry id differs from its id. */
     static final int ENTRY = 1 << 1;
+    /** Flag of an event whose writer gave it a time. */
     static final int TIME = 1 << 2;
+    /** Flag of an event whose content type isn't JSON. */
     static final int TYPE = 1 << 3;
+    /** Flag of the first event of a request that has a producer or an idempotency key. */
     static final int PRODUCER = 1 << 4;
+    /** Flag of an event that lists the ordinals of refused appends before it. */
     static final int VOIDED = 1 << 5;
+    /** Flag of an event with its request's body hash and ids, from which a retry gets the same response. */
     static final int REQUEST = 1 << 6;
+    /** Flag of an event with a text by which writers order their requests. Each such text must be above the last. */
     static final int SEQUENCE = 1 << 7;
-    /** Flags of parts that only few events have. */
+    /** The flags of the fields that only few events have. */
     static final int EXTRAS = PRODUCER | VOIDED | REQUEST | SEQUENCE;
 
+    /** The only flag of missing ordinals. Each kind has its own flags, so the values repeat. */
     static final int LOST = 1;
+    // The flags of a waypoint.
     static final int GENERATION = 1;
     static final int CYCLE = 1 << 1;
     static final int HOLE = 1 << 2;
 
+    // Offsets in the head, and the head's size.
     public static final int CRC_AT = 4;
     public static final int LENGTH_AT = 8;
     static final int STRIPE_AT = 12;
     public static final int KEY_AT = 16;
     public static final int HEAD_BYTES = 32;
+    /** Size of an excerpt of missing ordinals. */
     public static final int MISSING_BYTES = 80;
+    /** Size of a waypoint up to its list of stripes. */
     static final int WAYPOINT_BYTES = 60;
+    /** Size of a waypoint's {@link ProducerBounds}. */
     static final int BOUNDS_BYTES = 32;
+    /** Size of one stripe's four counts in a waypoint. */
     static final int COUNT_BYTES = 32;
+    /** Size of a checkpoint's part up to its requests. */
     static final int PRODUCERS_BYTES = 44;
 
+    /** First size of a buffer for excerpts. */
     static final int BUFFER_AT_FIRST = 1 << 10;
+    /** {@link #trim} keeps a buffer of up to this size. */
     static final int BUFFER_KEPT = 64 << 10;
 
     /** Greatest size of an event's excerpt besides its payload. A larger one is refused, never cut. */
@@ -134,6 +162,7 @@ public final class ExcerptCodec {
     /** Writes to {@link #bytes}; its position is the end of the last excerpt. */
     private ByteBuffer to = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
 
+    // The content type that was encoded last, and its bytes. Neighbouring events mostly have the same type.
     private @Nullable String typeText;
     private byte[] typeBytes = new byte[0];
 
@@ -164,6 +193,7 @@ public final class ExcerptCodec {
     }
 
     private static int bytesMax(String type, int payloadLength, @Nullable EventExtras extras) {
+        // The head, then ordinal (8), entry id (16), time (8), and the type with its length (2).
         return HEAD_BYTES + 8 + 16 + 8 + 2 + type.length() + payloadLength + (extras == null ? 0 : bytesMax(extras));
     }
 
@@ -171,6 +201,8 @@ public final class ExcerptCodec {
         Producer producer = extras.producer();
         RequestMark request = extras.request();
         String sequence = extras.sequence();
+        // A char takes at most 3 bytes of UTF-8. A producer has 18 bytes besides its id: length, epoch and seq. The
+        // void ordinals take 4 bytes for their count, and 16 for each range.
         return (sequence == null ? 0 : 2 + 3 * sequence.length())
                 + (producer == null ? 0 : 18 + 3 * producer.id().length())
                 + (request == null ? 0 : RequestBytes.bytes(request.ids()))
@@ -256,7 +288,14 @@ public final class ExcerptCodec {
         return flags;
     }
 
-    /** Writes ordinals that are accounted for without an event; {@code before} is the id of the event before them. */
+    /**
+     * Writes an excerpt of missing ordinals.
+     *
+     * @param lost true if their events were lost, false if the ordinals are void
+     * @param after the position after which their gap begins
+     * @param through the last position of their gap
+     * @param before the id of the last archived event, which becomes the excerpt's key
+     */
     public void missing(
             int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through, Position before) {
         begin(MISSING_BYTES);
@@ -321,6 +360,7 @@ public final class ExcerptCodec {
         to.clear().position(HEAD_BYTES);
     }
 
+    /** Fills in the head, now that the length is known. {@code ms} and {@code seq} are the key. */
     private void finish(byte kind, int flags, int stripe, long ms, long seq) {
         int end = to.position();
         to.put(0, kind == BLOCK ? VERSION_OF_BLOCKS : VERSION)

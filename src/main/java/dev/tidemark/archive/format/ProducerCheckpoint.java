@@ -91,6 +91,8 @@ public final class ProducerCheckpoint {
         /** Adds a part. Returns all parts once the last one is there, and null before. */
         @Nullable
         public List<Part> add(Part part) {
+            // A part out of order shows that the previous checkpoint is over, or was cut short. Start again. The new
+            // part is kept only if it is part 0.
             if (part.number != parts.size()) {
                 parts.clear();
             }

@@ -10,30 +10,38 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads the requests inside excerpts, little-endian.
+ * Encodes and decodes the data by which a stream recognizes the retry of a request, and repeats its response. Numbers
+ * are little-endian.
+ *
+ * <p>A <i>mark</i> has a hash of the request's body, and the ids that its events got. It is stored with the request's
+ * first event. The ids are stored as runs of consecutive ids, each with its first id and its length. For example, the
+ * ids 7, 8, 9 and 20 have the starts 7 and 20, and the lengths 3 and 1. If there are too many runs, l is 0, and the
+ * three starts are the first, the last and the highest id.
  *
  * <pre>
- *  a mark (of the first event of a request, and within a stored request)
- *   0       8       16      20     22      24
- *  +-------+-------+-------+------+-------+-------------------+------------------+
- *  | body: | body: | count | s    | l     | s x i64: numbers  | l x i32: lengths |
- *  | high  | low   | of    | u16  | u16   | of the ids that   | of the runs;     |
- *  |       |       | events|      |       | runs begin with   | l is 0: scattered|
- *  +-------+-------+-------+------+-------+-------------------+------------------+
+ *   0        8        16       20     22     24
+ *  +--------+--------+--------+------+------+-------------------+-------------------+
+ *  | hash,  | hash,  | number | s    | l    | s x i64: the      | l x i32: the      |
+ *  | high   | low    | of     | u16  | u16  | first id of each  | length of each    |
+ *  | half   | half   | events |      |      | run, as a number  | run               |
+ *  +--------+--------+--------+------+------+-------------------+-------------------+
+ * </pre>
  *
- *  a stored request (in a producer checkpoint)
- *   0       1              +2+n    +8     +8       +8
- *  +-------+--------------+-------+------+--------+------+
- *  | 1: its| producer id, | epoch | seq  | stored | mark |
- *  | body  | u16, UTF-8;  | i64;  | i64  | i64,   |      |
- *  | is    | 0: the one   | -1: a |      | Unix ms|      |
- *  | known | before       | key   |      |        |      |
- *  +-------+--------------+-------+------+--------+------+
+ * <p>A <i>stored request</i> is an entry of a producer checkpoint. It has these fields:
+ *
+ * <pre>
+ *   1 byte       1 if the hash of the body is known; otherwise 0, and the mark's hash is zero
+ *   u16, UTF-8   the producer's id; empty if it is the same as in the previous request
+ *   i64          the producer's epoch; -1 if the id is an idempotency key instead
+ *   i64          the request's sequence number
+ *   i64          the time at which the request was stored, in Unix milliseconds
+ *   a mark
  * </pre>
  */
 final class RequestBytes {
     private static final int MARK_HEAD_BYTES = 24;
     private static final int REQUEST_HEAD_BYTES = 1 + 2 + 3 * 8;
+    // The offsets of s and l in a mark.
     private static final int STARTS_AT = 20;
     private static final int LENGTHS_AT = 22;
     private static final BodyHash NO_BODY = new BodyHash(0, 0);
@@ -84,7 +92,11 @@ final class RequestBytes {
         return new RequestMark(body, RequestIds.restore(count, starts, lengths));
     }
 
-    /** @param before the previous request, whose producer id needn't be written again; null for the first one of an excerpt */
+    /**
+     * Writes a stored request.
+     *
+     * @param before the previous request, whose producer id isn't repeated; null for the first one of an excerpt
+     */
     static void put(ByteBuffer to, StoredRequest request, @Nullable StoredRequest before) {
         Producer producer = request.producer();
         boolean again = before != null && before.producer().id().equals(producer.id());
@@ -95,6 +107,7 @@ final class RequestBytes {
         putMark(to, request.body() == null ? NO_BODY : request.body(), request.ids());
     }
 
+    /** Reads a stored request. {@code before} is the previous one, as in {@link #put}. */
     static StoredRequest request(ByteBuffer from, @Nullable StoredRequest before) {
         boolean bodyKnown = from.get() == 1;
         byte[] text = new byte[from.getShort() & 0xffff];

@@ -12,22 +12,37 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Reads a roll file's header and index without the queue library. A file with a bad header must be kept from the
- * library: it waits for a file that seems unfinished, and with a damaged one it fails, or replaces the file with an
- * empty one. The index has the offset of every 256th excerpt, or of every 16th in a file that was made for blocks. The
- * queue library is Chronicle Queue.
+ * Reads the header and the index of a roll file without the queue library, Chronicle Queue, which writes them.
+ *
+ * <p>The library must never open a file with a bad header. It would wait for a file that seems unfinished. With a
+ * damaged file, it would fail, or replace the file with an empty one. So {@link #check} judges a file first. The other
+ * methods locate excerpts, and help to verify and rebuild a header.
  *
  * <pre>
- *   0x40 position of the last excerpt     0xf0 first level: positions of pages, 8 bytes each
- *   page: length word of 4 bytes, name and type; at a multiple of 8 capacity and count, then {@value #PAGE_ENTRIES} offsets of 8 bytes
+ *   0x00      header: a length word with two flags, then named fields
+ *     0x40      offset of the last excerpt
+ *     0x48      that offset again (high 32 bits), with the excerpt's number (low 32 bits)
+ *     0x87      index spacing
+ *     0xb0      number of the excerpt that gets the next index entry
+ *   0xc8      first level of the index: head, capacity, count
+ *     0xf0      the offsets of up to 4,096 pages, 8 bytes each; 0 for a page that doesn't exist
+ *   0x80f0    first page of the index: head, capacity, count, and the offsets of up to 4,096 excerpts
+ *   0x10110   the excerpts; further pages lie among them
  * </pre>
+ *
+ * <p>Excerpts are numbered from 0. The index has an entry, or <i>slot</i>, for every 256th excerpt, or for every 16th
+ * in a file that was made for blocks. For example, with a spacing of 256, a search for excerpt 600 takes the offset of
+ * excerpt 512 from slot 2 of the first page, and scans on from there. A <i>head</i> is the fixed bytes with which the
+ * library begins a part of the index: a length word, a name and a type.
  */
 public final class RollFileHeader {
     /** Verdicts on the start of a file. */
     public enum Verdict {
         /** The start is as this version of the library writes it. */
         GOOD,
-        /** The header may be of another version, so the file must be opened alone as a trial. */
+        /**
+         * The header may be from another version of the library. Only a trial opening shows if the file can be used.
+         */
         UNKNOWN,
         /** The file was never finished, or is no roll file at all. */
         BAD
@@ -41,6 +56,7 @@ public final class RollFileHeader {
      */
     public static final int SPACING_OF_BLOCKS = 16;
 
+    /** Number of slots in a page of the index. */
     private static final int PAGE_ENTRIES = 4 << 10;
     /** Greatest number of pages. */
     private static final int PAGES_MAX = 4 << 10;
@@ -48,6 +64,7 @@ public final class RollFileHeader {
     /** Number of entries in a full index. The library accepts no excerpt beyond them. */
     public static final long INDEX_ENTRIES_MAX = (long) PAGES_MAX * PAGE_ENTRIES;
 
+    /** Offset of the list of pages in the index's first level. */
     private static final int PAGES_AT = 0xf0;
     /** No excerpt begins below this position: the first level of the index and its first page come before. */
     private static final int EXCERPTS_FROM = PAGES_AT + 8 * PAGES_MAX + 8 * PAGE_ENTRIES;
@@ -55,17 +72,25 @@ public final class RollFileHeader {
     /** The offset of the first excerpt. */
     public static final int FIRST_EXCERPT_AT = EXCERPTS_FROM + 32;
 
+    /** Size of a page's head without padding: length word, name and type. */
     private static final int PAGE_NAME_BYTES = 4 + 7 + 1;
 
     private static final ByteBuffer NO_OFFSETS = ByteBuffer.allocate(0);
 
+    // The two flags of the file's first word. In a finished header, only META_DATA is set. The other bits are the
+    // header's length.
     private static final int NOT_COMPLETE = 0x8000_0000;
     private static final int META_DATA = 0x4000_0000;
+    // The range of plausible lengths of a header. LENGTH_MAX is also the size of the first read.
     private static final int LENGTH_MIN = 64;
     private static final int LENGTH_MAX = 4 << 10;
+    /** The name of the library's class for a file. A header without this name isn't that of a roll file. */
     private static final byte[] TYPE = "SCQStore".getBytes(StandardCharsets.US_ASCII);
 
-    /** The start as version 2026.4 writes it: the store with write position, index count 4,096, spacing 256, and data format 1. */
+    /**
+     * The header of an empty file, as version 2026.4 of the library writes it: 4,096 slots in a page, spacing 256, and
+     * data format 1.
+     */
     private static final byte[] KNOWN = HexFormat.of()
             .parseHex("c1000040b906686561646572b608534351"
                     + "53746f726582aa000000cd7772697465506f736974696f6e8e01000000008d"
@@ -74,15 +99,18 @@ public final class RollFileHeader {
                     + "cc696e64657853706163696e67a50001cb696e64657832496e6465788fa7c800000000000000"
                     + "c96c617374496e6465788e00000000a70000000000000000ca64617461466f726d6174a101000000");
 
-    /** The bytes from {@link #SPACING_AT} on in which the start of a file for blocks differs. */
+    /** In a file for blocks, these bytes replace those of {@link #KNOWN} from {@link #SPACING_AT} on. */
     private static final byte[] FOR_BLOCKS = HexFormat.of().parseHex("a110cb696e64657832496e6465788f8f");
 
-    // The fixed bytes that begin the index's first level and its pages (their heads), up to capacity and count.
+    // The heads of the index's first level and of its pages. Capacity and count follow a head, at a multiple of 8. So a
+    // page that itself begins at a multiple of 8 has 4 bytes of padding in its head.
     private static final byte[] FIRST_LEVEL_HEAD =
             HexFormat.of().parseHex("24800040b90b696e64657832696e6465788e01000000008d");
     private static final byte[] PAGE_HEAD = HexFormat.of().parseHex("18800040b905696e6465788d");
     private static final byte[] PADDED_PAGE_HEAD = HexFormat.of().parseHex("1c800040b905696e6465788f8f8f8f8d");
 
+    // The header's fields that differ between files. The "write position" is the two fields about the last excerpt. The
+    // "last index" is the number of the excerpt that gets the next slot.
     private static final int SPACING_AT = 0x87;
     private static final int WRITE_POSITION_AT = 0x40;
     private static final int WRITE_POSITION_END = 0x50;
@@ -91,9 +119,13 @@ public final class RollFileHeader {
 
     private final FileChannel channel;
     private final long size;
+    /** The file's first bytes: the header, and at least the used part of the index's first level. */
     private final ByteBuffer start;
+    /** The offset of each page of the index; 0 for a page that doesn't exist. */
     private final long[] pages;
+
     private final int spacing;
+    // The slots of the page that was read last, and that page's number.
     private ByteBuffer offsets = NO_OFFSETS;
     private int offsetsPage = -1;
 
@@ -101,7 +133,8 @@ public final class RollFileHeader {
         this.channel = channel;
         size = channel.size();
         ByteBuffer first = read(0, LENGTH_MAX);
-        // Read the whole first level of the index only if it is in use beyond the first bytes.
+        // The first read covers the offsets of several hundred pages, which is usually enough. If the last of these
+        // offsets is in use, more may follow, so read the whole first level.
         boolean goesOn = first.limit() == LENGTH_MAX && first.getLong(LENGTH_MAX - 8) != 0;
         start = goesOn ? read(0, PAGES_AT + 8 * PAGES_MAX) : first;
         pages = new long[Math.max(0, start.limit() - PAGES_AT) / 8];
@@ -122,7 +155,10 @@ public final class RollFileHeader {
         }
     }
 
-    /** False if a file has only zeros where excerpts can be, as after a kill while the file was made. Its start may be damaged. */
+    /**
+     * True if the file has any byte other than zero where excerpts can be. The header may be damaged. A file whose
+     * creation was interrupted by a kill has only zeros there, and so no events.
+     */
     public static boolean isFollowedByData(Path file) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocate(LENGTH_MAX);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -138,9 +174,10 @@ public final class RollFileHeader {
     }
 
     /**
-     * Builds the bytes before the first excerpt, as the library writes them in a file for blocks.
+     * Builds header and index, all bytes before the first excerpt, as the library writes them in a file for blocks. A
+     * repair compares a damaged file with this image.
      *
-     * @param excerpts the offset of each excerpt; not empty, and no more than one page of the index covers
+     * @param excerpts the offset of each excerpt; not empty, and few enough for {@link #fitsOnePage}
      */
     public static ByteBuffer image(List<Integer> excerpts) {
         int last = excerpts.size() - 1;
@@ -201,12 +238,15 @@ public final class RollFileHeader {
         return false;
     }
 
-    /** Compares a part that doesn't change as excerpts are added. */
+    /** True if the header equals {@link #KNOWN} between two offsets. */
     private boolean isKnown(int from, int to) {
         return to <= start.limit() && start.slice(from, to - from).equals(ByteBuffer.wrap(KNOWN, from, to - from));
     }
 
-    /** Checks the index's addresses. The library follows them unchecked, and a wild one makes it believe that the file is that large. */
+    /**
+     * True if all offsets in the index lie inside the file. The library follows them unchecked, and takes an offset
+     * beyond the end as a sign that the file is that large.
+     */
     private boolean isIndexSound() throws IOException {
         for (int page = 0; page < pages.length; page++) {
             if (!isInside(pages[page])) {
@@ -233,11 +273,12 @@ public final class RollFileHeader {
     }
 
     /**
-     * True if header and index name this excerpt as the file's last one, and the library can append with that index.
+     * True if header and index agree that the file ends with the excerpt of this number and offset, and if the library
+     * can go on appending to that index.
      */
     public boolean endsWith(long number, long offset) throws IOException {
-        // `indexed` is the last excerpt that should have an index entry. The header stores the number at which the next
-        // entry is due.
+        // "indexed" is the last excerpt that should have a slot. For excerpt 600 and a spacing of 256, that is 512. The
+        // header must then name 768 as the excerpt that gets the next slot.
         long indexed = number - number % spacing;
         return lastOffset() == offset
                 && start.limit() >= LAST_INDEX_END
@@ -247,7 +288,10 @@ public final class RollFileHeader {
                 && hasHeadsFor(indexed / spacing);
     }
 
-    /** Compares the heads of the first level and of the last page. Only the library reads them. */
+    /**
+     * True if the first level and the last page have the right head, capacity and count for an index that ends with
+     * this slot. This class finds excerpts without those bytes, but the library needs them.
+     */
     private boolean hasHeadsFor(long lastSlot) throws IOException {
         int page = (int) (lastSlot / PAGE_ENTRIES);
         return isHead(KNOWN.length, FIRST_LEVEL_HEAD, page + 1)

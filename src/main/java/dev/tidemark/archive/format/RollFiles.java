@@ -32,7 +32,7 @@ public enum RollFiles {
 
     private final long lengthMs;
 
-    @SuppressWarnings("ImmutableEnumChecker") // it is
+    @SuppressWarnings("ImmutableEnumChecker") // a DateTimeFormatter is immutable
     private final DateTimeFormatter format;
 
     RollFiles(RollCycle rollCycle, long lengthMs, String pattern) {

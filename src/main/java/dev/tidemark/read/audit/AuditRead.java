@@ -19,20 +19,27 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Audits an open stream. W is the watermark, the newest archived event. Three independent counts must add up:
+ * Audits an open stream: checks that each ordinal of a stripe is accounted for. W is the watermark, the newest archived
+ * event. Three independent counts are taken, in this order:
  *
  * <pre>
- *   appended   the keeper's last acknowledged ordinal            taken second
- *   archived   counted event by event as it was archived         taken first, with W, at one moment
- *   live       the entries above W, counted in Redis             taken third
+ *   archived   the archive's running count, taken at one moment with W
+ *   appended   the keeper's last acknowledged ordinal
+ *   live       the entries above W, counted in Redis
  * </pre>
  *
- * Appends go on meanwhile, so nothing above the acknowledged ordinal counts. Folds and trims go on, too: if W has moved by the end, the
- * count is thrown away and begun again. A mismatch is reported only if a second count finds one, too. On the caller's context.
+ * <p>Apart from lost and void ordinals, appended must be archived plus live. {@link StripeTally} does that arithmetic.
+ *
+ * <p>Appends go on meanwhile, so entries above the appended ordinal are ignored. Folds and trims go on too. If W has
+ * moved by the end, the counts are discarded and taken again. A mismatch is reported only if a second audit after a
+ * pause finds one too. Runs on the caller's context.
  */
 public final class AuditRead {
+    /** The pause before the second audit, after the first has found a mismatch. */
     static final long RECOUNT_MS = 500;
+    /** Maximum number of attempts to count while W stands still. */
     private static final int TRIES = 8;
+    /** Number of entries that one call to Redis reads. */
     private static final int PAGE = 500;
 
     private final StreamSource source;

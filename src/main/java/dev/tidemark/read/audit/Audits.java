@@ -39,6 +39,7 @@ public final class Audits {
     /** Longest pause, so that the health report never shows a much older result. */
     private static final long PAUSE_NS_MAX = 60_000_000_000L;
 
+    /** Shortest time between two searches for changed streams. */
     private static final long SCAN_NS = 1_000_000_000;
 
     private final Supplier<? extends Collection<? extends LiveStream>> streams;
@@ -49,12 +50,14 @@ public final class Audits {
     private final long entryNs;
 
     private final Map<StreamId, Seen> seen = new HashMap<>();
+    /** The streams with an append or a fold since their last audit. They are audited first. */
     private final Deque<LiveStream> changed = new ArrayDeque<>();
 
     /** The unchanged streams that are still to be audited in this rotation. */
     private final Deque<LiveStream> round = new ArrayDeque<>();
 
     private boolean ticking;
+    /** Monotonic time from which the next {@link #scan} may run. */
     private long scanAtNs;
     /** Time at which the rate limit has caught up with the entries read so far. No audit begins earlier. */
     private long nextAuditNs;

@@ -36,15 +36,22 @@ public final class StreamVerification implements Verification {
     private final StreamCheck check;
     private final Position watermark;
 
+    /** The last progress report of the archive's check. */
     private CheckProgress archive = new CheckProgress(List.of(), false, 0, 0, 0, 0, Position.ZERO, Position.ZERO);
+
     private boolean archiveDone;
+    /**
+     * True while a worker does a step of the archive's check. The check's files must stay open until that step ends.
+     */
     private boolean running;
+
     private boolean stopped;
 
     /** The stripe whose live log is being compared. {@link #liveAfter} is the last entry compared there. */
     private int stripe;
 
     private Position liveAfter = Position.ZERO;
+    /** Number of live events that were compared with the archive so far. */
     private long compared;
 
     StreamVerification(StreamSource source, StreamCheck check, Position watermark) {

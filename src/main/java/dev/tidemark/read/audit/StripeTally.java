@@ -41,32 +41,41 @@ final class StripeTally {
     private final boolean windowed;
 
     private final Position watermark;
+    /** The archive's counts for this stripe at {@link #watermark}: events, lost ordinals and void ones. */
     private final StripeCount archived;
 
     /** The highest ordinal in the archive. */
     private final long archivedOrdinal;
 
-    /** Ordinals above W that are accounted for, by events or as void. */
+    /** The ordinals that this tally has accounted for so far, so that none is counted twice. */
     private final OrdinalSet unfolded = new OrdinalSet();
 
+    /** Number of events above W, in Redis or in memory. */
     private long live;
+    /** Number of entries of an adopted stream that vanished unread; 0 in any other stream. */
     private long lost;
+    /** Number of void ordinals in {@link #unfolded}. */
     private long voided;
 
-    /** Number of counted ordinals above {@link #freeOrdinal}. */
+    /** Number of ordinals in {@link #unfolded} above {@link #freeOrdinal}; see {@link #isFreeOrdinalPending}. */
     private long afterFreeOrdinal;
 
-    /** Number of entries whose ordinal was already accounted for. */
+    /** Number of entries whose ordinal was already accounted for. Each is a mismatch. */
     private long surplus;
 
     /**
-     * The last ordinal of a known loss in a stripe with a window, where lost ordinals may lie below archived ones;
-     * otherwise 0. Readers get the gap at once, but the archive counts the loss only with a later event, which may
-     * never come.
+     * With a window, the highest ordinal of the known losses that end at or above W; otherwise 0. Readers get the gap
+     * for such a loss at once. The archive counts the loss only with a later event, which may never come. Until then,
+     * the loss's ordinals are pending, and no mismatch.
      */
     private final long lostThrough;
 
-    /** @param count the archive's count, not newer than {@code memory} */
+    /**
+     * Begins a tally.
+     *
+     * @param count the archive's count. It must be taken before {@code memory}, or it may include ordinals that the
+     *     snapshot doesn't know yet
+     */
     StripeTally(int stripe, StripeSnapshot memory, ArchiveCount count) {
         appended = memory.lastOrdinal();
         freeOrdinal = memory.losses().freeOrdinal();
@@ -109,8 +118,8 @@ final class StripeTally {
     }
 
     /**
-     * Counts the ordinals of refused appends, as the keeper or later events list them. Call this after all events were
-     * counted.
+     * Counts the ordinals of refused appends as void. The keeper lists such ordinals, and so does an event that was
+     * stored after them. Call this after all events were counted.
      */
     void refused(List<OrdinalRange> ranges) {
         for (OrdinalRange range : ranges) {
@@ -163,11 +172,11 @@ final class StripeTally {
     }
 
     StreamAudit.Stripe result() {
-        // The ordinals that neither the archive nor a live event nor a missed entry explains. The void and the pending
-        // ones are subtracted below, and any remainder is a mismatch.
+        // "rest" is the number of ordinals that are neither in the archive's counts, nor live, nor lost. The void and
+        // the pending ones are subtracted below, and any remainder is a mismatch.
         long rest = appended - archived.total() - live - lost;
-        // With a window, the archive may already count some of the void ordinals, and their numbers don't show which.
-        // So accept only as many void ordinals as are still unexplained.
+        // With a window, a void ordinal may be counted twice: by the archive, and by refused(). The archive has only a
+        // total of its void ordinals, which doesn't show which ones they are. So accept at most "rest" of them here.
         long voidNow = windowed ? Math.max(0, Math.min(rest, voided)) : voided;
         rest -= voidNow;
         // Ordinals of a known loss that the archive hasn't recorded yet are no mismatch.
@@ -193,8 +202,8 @@ final class StripeTally {
         if (lostThrough == 0) {
             return 0;
         }
-        // An ordinal that is missing above both the loss and the archive can't belong to the loss. All other
-        // unexplained ordinals may.
+        // Say that the loss ends at ordinal 95, the archive at 97, and 99 is missing. Ordinal 99 lies above both, so it
+        // can't belong to the loss, and stays a mismatch. All other unexplained ordinals may belong to the loss.
         return rest - missing(Math.max(lostThrough, archivedOrdinal) + 1, appended);
     }
 
@@ -208,13 +217,14 @@ final class StripeTally {
     }
 
     /**
-     * True if an ordinal was left free to mark a loss, and the archive hasn't recorded it yet because no later event is
-     * archived.
+     * True if the keeper has skipped an ordinal to mark a loss, and the archive doesn't count that ordinal yet. The
+     * archive records the loss only together with a later event.
      */
     private boolean isFreeOrdinalPending() {
         boolean isWithin = freeOrdinal > 0 && freeOrdinal <= appended;
-        // Usually the archive then ends below the free ordinal. With a window, it may have a higher ordinal already.
-        // The free one then still counts as pending if all ordinals after it were found above W.
+        // Say that 96 is the free ordinal, and 100 the last. If the archive ends below 96, the loss isn't recorded.
+        // With a window, the archive's highest ordinal doesn't settle that. So 96 also counts as pending if this tally
+        // has accounted for all of 97 to 100 itself.
         return isWithin && (archivedOrdinal < freeOrdinal || (windowed && afterFreeOrdinal == appended - freeOrdinal));
     }
 }

@@ -10,18 +10,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks a follower that gets provisional events in the order of arrival: its position after the end of its {@link
- * MergeRead}, and the frontier that it knows. Owned by a {@link StreamSubscription}, on the subscriber's loop.
+ * Tracks a follower that gets provisional events in the order of arrival. A {@link MergeRead} ends at the frontier, so
+ * this class holds the follower's position from there on. It also decides when the follower gets a {@code sealed}
+ * notice, the message that events up to the frontier are final now. Owned by a {@link StreamSubscription}, on the
+ * subscriber's loop.
  */
 final class ArrivalCursor {
     /** The follower's position; null while the subscription doesn't follow in the order of arrival. */
     @Nullable
     ReaderPosition now;
 
+    /** The stream's last ordinal, summed over its stripes, at the last call of {@link #hasAll}; 0 before the first. */
     private long ordinal;
+
     private final SealedNotices notices = new SealedNotices();
 
-    /** Returns the position just after the events that {@code merge} has read. */
+    /**
+     * Returns the position just after the events that {@code merge} has read. These events are final, so the follower
+     * needs no notice for them.
+     */
     ReaderPosition after(MergeRead merge, StreamSnapshot snapshot) {
         notices.knows(merge.cursor());
         return merge.readerPosition(merge.cursor()).withFloorsFor(snapshot);

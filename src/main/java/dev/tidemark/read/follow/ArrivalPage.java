@@ -21,6 +21,7 @@ import java.util.List;
  * @param more true if the snapshot has more events
  */
 record ArrivalPage(List<Slice> events, ReaderPosition readerPosition, boolean more) {
+    /** First size of the buffer (slab) into which the page's events are copied, in bytes. */
     private static final int SLAB_AT_FIRST = 4 << 10;
 
     /**

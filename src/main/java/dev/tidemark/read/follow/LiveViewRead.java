@@ -17,9 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads in the live view, which add the provisional events of one moment to a {@link PagedRead} of the final events. A
- * rising read returns the provisional events last, in the order of arrival. A falling read returns them first, in
- * falling id order.
+ * Range reads in the <i>live view</i>, in which a reader also gets provisional events. These lie above the frontier,
+ * where a late event may still be sorted before them. They are read only from memory.
+ *
+ * <p>Each of the two classes wraps a {@link PagedRead} of the final events, and adds the provisional events of one
+ * snapshot. A rising read returns them last, in the order of arrival. A falling read returns them first, in falling id
+ * order.
  */
 public final class LiveViewRead {
     private LiveViewRead() {}
@@ -79,6 +82,7 @@ public final class LiveViewRead {
             return page.notTheLast();
         }
 
+        /** Returns the next page of provisional events from the snapshot {@code of}. */
         private MergePage arrivals(StreamSnapshot of, ReaderPosition after, int eventsMax, long bytesMax) {
             ArrivalPage next = ArrivalPage.after(source.generation(), of, after, bound, eventsMax, bytesMax);
             if (next.more()) {
@@ -156,7 +160,7 @@ public final class LiveViewRead {
             return Future.succeededFuture(new MergePage(List.of(page.view().slice()), gaps, MergePage.End.MORE, true));
         }
 
-        /** Moves down to {@code to}. Returns the gaps on the way. */
+        /** Moves {@link #reached} down to {@code to}. Returns the gaps on the way. */
         private List<Gap> pass(Position to) {
             List<Gap> gaps = source.gaps(to, reached);
             reached = Position.min(reached, to);

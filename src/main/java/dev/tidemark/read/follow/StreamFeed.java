@@ -16,9 +16,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all subscriptions of one event loop to one stream. They share one registration with the stream, and its {@link
- * FanOut}. A round serves all these subscriptions, the members, from one snapshot, and those at the same position share
- * one list of events.
+ * Passes the changes of one stream to all its subscriptions on one event loop. These subscriptions are the feed's
+ * <i>members</i>, which have nothing to do with the members of a spread stream.
+ *
+ * <ol>
+ *   <li>The feed registers with the stream once, and the stream calls {@link #request} after each change.
+ *   <li>The {@link FanOut} then runs a <i>round</i> on the loop: {@link #begin} takes a snapshot, {@link #serve} shows
+ *       that snapshot to each member, and {@link #end} drops it.
+ *   <li>A member that follows the tail asks {@link #eventsAfter} for its next events. Members at the same position get
+ *       the same list, so the events are selected once, and their encoding can be shared.
+ * </ol>
  */
 final class StreamFeed implements FanOut.Work<StreamSubscription> {
     /**
@@ -31,11 +38,14 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     private final EventLoop loop;
     private final ReadLimits limits;
     private final FanOut<StreamSubscription> rounds;
+    /** Ends the registration with the stream; null until the first member joins. */
     private @Nullable Runnable unfollow;
+    /** The snapshot of the current round; the empty {@code COLD} between rounds. */
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
     /** The cached events of this round, for the most recently requested positions, newest first. */
     private final Deque<Batch> batches = new ArrayDeque<>();
 
+    /** The last result of {@link #arrivedAfter}, for the next member at the same position. */
     private @Nullable ArrivedBatch arrivedBatch;
 
     /** Events after a position in a snapshot. */

@@ -29,9 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes one subscriber through a stream: first through its history, then along the tail as that grows. A {@link
- * MergeRead} is the cursor for both; only events that are delivered as they arrive have an {@link ArrivalCursor}.
- * Events are read only when they can be written, so no page waits in memory.
+ * Takes one subscriber through a stream: first through its history, then along the tail as that grows. The subscriber
+ * is a client's WebSocket or SSE session. Everything runs on the subscriber's loop.
  *
  * <pre>
  *  RESOLVING ──start found, hello──> CATCHING_UP ──at the tail, caughtUp──> FOLLOWING
@@ -40,8 +39,22 @@ import org.slf4j.LoggerFactory;
  *  any ──close, deleted, problem──> CLOSED
  * </pre>
  *
- * A paused subscription stays where it is. One that isn't writable gets nothing, and falls behind if too many events come meanwhile.
- * Everything runs on the subscriber's loop.
+ * <ol>
+ *   <li>RESOLVING finds the position at which the request begins.
+ *   <li>CATCHING_UP reads the history page by page with a {@link MergeRead}.
+ *   <li>FOLLOWING takes new events from memory. The {@link StreamFeed} calls {@link #advance} when the stream changes.
+ * </ol>
+ *
+ * <p>In the drawing, {@code hello}, {@code caughtUp} and {@code fellBehind} are calls to the {@link Subscriber}.
+ *
+ * <p>A follower usually gets final events in id order, and the merge-read stays its cursor ({@link #follow}). With
+ * several stripes or an acceptance window, an event becomes final only some time after its arrival. A subscriber that
+ * asks for the <i>live view</i> doesn't wait for that. It gets provisional events in the order of arrival, and an
+ * {@link ArrivalCursor} holds its position ({@link #followArrivals}).
+ *
+ * <p>The subscriber is <i>writable</i> while its connection has room. Events are read only then, so no page waits in
+ * memory. A follower that isn't writable gets nothing, and falls behind if too many events come meanwhile
+ * ({@link #fallBehind}). A subscription that the client has paused stays where it is.
  */
 public final class StreamSubscription implements Subscription {
     private static final Logger log = LoggerFactory.getLogger(StreamSubscription.class);
@@ -58,16 +71,26 @@ public final class StreamSubscription implements Subscription {
     private final StreamSource source;
     private final SubscribeRequest request;
     private final Subscriber subscriber;
+    /** Computes the stream's status, which the subscriber gets with {@code hello}. */
     private final SeamRead seams;
+
     private final ReadLimits limits;
+    /** All feeds of the shard. */
     private final StreamFeeds feeds;
+    /**
+     * Calls {@link #advance} after each change of the stream. All subscriptions to the stream on this loop share it.
+     */
     private final StreamFeed feed;
+    /** Passes events and gaps to the subscriber, and knows how far the subscriber has got. */
     private final Delivery delivery;
+
     private final ArrivalCursor arrivals = new ArrivalCursor();
 
     private State state = State.RESOLVING;
+    /** The read of final events. While a page is being read, its cursor is ahead of {@link #delivery}. */
     private MergeRead merge;
 
+    /** True from the client's {@link #pause} to its {@link #resume}. */
     private boolean paused;
 
     /** True while the search for the start, or the read of a page, is running. Only one runs at a time. */
@@ -77,16 +100,20 @@ public final class StreamSubscription implements Subscription {
     private boolean skipping;
 
     /**
-     * True from the end of the history until the subscriber has the provisional events too, and gets {@code caughtUp}.
+     * True if the history has ended, but {@code caughtUp} wasn't reported yet. In the live view, the subscriber must
+     * get the provisional events first.
      */
     private boolean caughtUpIsDue;
 
     /** True during the pause before a failed read is retried. */
-    private boolean waiting;
+    private boolean waitingToRetry;
 
-    /** True if the live log was unreachable when that pause began, so that its return ends the pause early. */
+    /**
+     * True if the live log was unreachable when the retry pause began. The pause ends early if it becomes reachable.
+     */
     private boolean waitingForLiveLog;
 
+    /** Number of reads in a row that have failed. */
     private int attempts;
 
     public StreamSubscription(
@@ -132,7 +159,10 @@ public final class StreamSubscription implements Subscription {
         });
     }
 
-    /** Runs a step. An exception from a session ends only its own subscription. */
+    /**
+     * Runs a step. An exception, for example from the subscriber, ends this subscription, and not the others of its
+     * feed.
+     */
     private void guarded(Runnable step) {
         try {
             step.run();
@@ -184,11 +214,13 @@ public final class StreamSubscription implements Subscription {
     // ---- CATCHING_UP
 
     private void catchUp() {
-        if (paused || reading || waiting || !subscriber.writable()) {
+        if (paused || reading || waitingToRetry || !subscriber.writable()) {
             return;
         }
         ClientMemory memory = source.memory();
-        // A page from memory needs neither a reservation nor a permit.
+        // A page from storage needs room on the heap. It also needs a permit from the subscriber, so that the
+        // subscriptions of one connection take turns. Without a permit, drained() is called later. A page from memory
+        // needs neither.
         long bytes = source.snapshot().covers(merge.cursor()) ? 0 : memory.pageBytes(limits.batchBytes());
         Subscriber.ReadPermit permit = bytes == 0 ? Subscriber.ReadPermit.FREE : subscriber.requestRead();
         if (permit == null) {
@@ -208,7 +240,7 @@ public final class StreamSubscription implements Subscription {
     /**
      * Handles the result of reading a page of history.
      *
-     * @param isInTime false if the read took so long that its permit lapsed, and the connection has no room now
+     * @param isInTime false if the page came too late for its permit, and the connection has no room for it now
      */
     private void read(AsyncResult<MergePage> next, boolean isInTime) {
         reading = false;
@@ -236,7 +268,7 @@ public final class StreamSubscription implements Subscription {
         }
         switch (page.end()) {
             case MORE -> feed.loop().post(this::run);
-            case UNREACHABLE -> waitAWhile();
+            case UNREACHABLE -> beginRetryPause();
             case REACHED -> {
                 enter(State.FOLLOWING);
                 StreamSnapshot snapshot = source.snapshot();
@@ -263,20 +295,20 @@ public final class StreamSubscription implements Subscription {
     private void retryOrEnd(Problem problem) {
         attempts++;
         if (problem.kind().retryable() && attempts < ATTEMPTS_MAX) {
-            waitAWhile();
+            beginRetryPause();
         } else {
             end(problem);
         }
     }
 
-    private void waitAWhile() {
-        waiting = true;
+    private void beginRetryPause() {
+        waitingToRetry = true;
         waitingForLiveLog = !liveLogReachable();
         feed.loop().schedule(limits.retryMs(), this::endRetryPause);
     }
 
     private void endRetryPause() {
-        waiting = false;
+        waitingToRetry = false;
         run();
     }
 
@@ -294,12 +326,15 @@ public final class StreamSubscription implements Subscription {
                 end(source.deleted());
             } else if (state == State.FOLLOWING && snapshot.isOpen()) {
                 follow(snapshot);
-            } else if (waiting && waitingForLiveLog && liveLogReachable()) {
+            } else if (waitingToRetry && waitingForLiveLog && liveLogReachable()) {
                 endRetryPause();
             }
         });
     }
 
+    /**
+     * Goes on following. If the stream has closed meanwhile, memory has no events, so the subscription reads history.
+     */
     private void followOn() {
         StreamSnapshot snapshot = source.snapshot();
         if (snapshot.isOpen()) {
@@ -351,7 +386,8 @@ public final class StreamSubscription implements Subscription {
         if (paused) {
             return;
         }
-        // "at" is null on the first call after the history. The position then comes from the merge-read.
+        // "at" is null on the first call after the history. The position then comes from the merge-read. A position
+        // has two parts: all events up to through() are delivered, and so are all arrivals up to floors().
         ReaderPosition at = arrivals.now;
         ReaderPosition now = at == null ? arrivals.after(merge, snapshot) : at;
         boolean writable = subscriber.writable();

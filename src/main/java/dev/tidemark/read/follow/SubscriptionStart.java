@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param readerPosition the reader's position; the subscription continues after it
  * @param fromEarliest true to begin at the earliest event; the position is then zero
- * @param first the events to deliver before all others
+ * @param first provisional events to deliver before all others; only a request for the newest N events has any
  * @param gap the gap to report before these events; null if there is none
  */
 public record SubscriptionStart(
@@ -71,6 +71,10 @@ public record SubscriptionStart(
         });
     }
 
+    /**
+     * Starts after the newest event. In the live view, where a subscriber also gets provisional events, that includes
+     * the provisional events that exist now. Otherwise the start is after the newest final event.
+     */
     private static SubscriptionStart latest(StreamSnapshot snapshot, View view) {
         boolean withProvisional = view == View.LIVE && snapshot.tail().isAfter(snapshot.frontier());
         return at(withProvisional ? ReaderPosition.after(snapshot) : ReaderPosition.at(snapshot.end()), List.of());

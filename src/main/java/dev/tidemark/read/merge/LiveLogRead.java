@@ -26,10 +26,19 @@ import java.util.List;
  * <p>Each stripe is read up to the <i>floor</i> of its memory, the position above which memory has all events. For
  * example, if the reader has passed ordinal 10, Redis returns 11 and 14, and the last ordinal at the floor is 15, then
  * 12, 13 and 15 are lost, unless their appends were refused.
+ *
+ * <p>This read is needed only for events that are neither in memory nor archived. A page takes three steps:
+ *
+ * <ol>
+ *   <li>{@link #lookUp} finds each stripe's last ordinal before the page, unless the previous page has left it.
+ *   <li>Each stripe supplies its next events as a {@link Part}, from memory if they are there, and otherwise from
+ *       Redis. {@link #gaps} finds the missing ordinals among the events from Redis.
+ *   <li>{@link #merge} merges the parts, and cuts them at the lowest of their ends.
+ * </ol>
  */
 final class LiveLogRead {
     private static final long UNKNOWN = -1;
-    /** Maximum number of entries that one call to the live log asks for: at first, and after the number has grown. */
+    /** The first value of {@link #countMax}, which doubles with each call to Redis, up to {@link #PAGE_MAX}. */
     private static final int PAGE_FIRST = 16;
 
     private static final int PAGE_MAX = 128;
@@ -59,6 +68,7 @@ final class LiveLogRead {
      */
     private int countMax = PAGE_FIRST;
 
+    /** Average size of the events that Redis returned last. It turns a page's room in bytes into a count. */
     private long eventBytes = EVENT_BYTES_GUESSED;
 
     LiveLogRead(StreamSource source) {
@@ -76,7 +86,9 @@ final class LiveLogRead {
     /**
      * The events of one stripe for a page.
      *
-     * @param throughOrdinal ordinal of the newest event at or below {@code through}; {@link #UNKNOWN} if the events are from memory
+     * @param through the position up to which the part has all of the stripe's events, or gaps for them
+     * @param throughOrdinal ordinal of the newest event at or below {@code through}; {@link #UNKNOWN} if the events are
+     *     from memory
      */
     private record Part(List<Slice> events, List<Gap> gaps, Position through, long throughOrdinal) {
         /**
@@ -127,8 +139,8 @@ final class LiveLogRead {
     }
 
     /**
-     * Looks up the ordinal at a position in the live log. This is the ordinal of the last entry up to there, or the last archived one if
-     * there is no such entry.
+     * Sets a stripe's value in {@link #ordinals}, unless it is known. The value is the ordinal of the last live entry
+     * above W and up to {@code after}. Without such an entry, it is the last archived ordinal.
      */
     private Future<Void> lookUp(int stripe, Position after) {
         Position watermark = source.watermark();
@@ -282,8 +294,8 @@ final class LiveLogRead {
     }
 
     /**
-     * Collects the ordinals of refused appends, which aren't missing events. The keeper knows some, and later events
-     * carry the others.
+     * Collects the ordinals of refused appends, which aren't missing events. The keeper lists those that the archive
+     * doesn't account for yet. An event that is stored after a refusal also lists the refused ordinals before it.
      */
     private OrdinalSet refused(int stripe, StripeSnapshot memory, LiveLogPage page) {
         OrdinalSet refused = OrdinalSet.of(source.stream().voided(stripe));

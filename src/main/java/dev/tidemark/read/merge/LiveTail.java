@@ -19,6 +19,7 @@ import java.util.function.Function;
  * thread.
  */
 public final class LiveTail {
+    /** The greatest number of events that are read in this way. */
     private static final int EVENTS_MAX = 128;
 
     /** Longest wait for Redis. It is short, because the archive has the events too. */

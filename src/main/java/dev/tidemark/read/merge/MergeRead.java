@@ -25,15 +25,25 @@ import java.util.List;
  *
  * <p>Each source knows its own losses. Memory has everything above its floor, except for the losses that its snapshot
  * lists. The archive has records of losses. In the live log, missing ordinals show a loss ({@link LiveLogRead}). Each
- * page reports only the part of a loss that it passes, so no state is needed about the gaps that a reader has received.
+ * page reports only the part of a loss between the cursors before and after that page. So the cursor alone shows which
+ * gaps a reader has received.
+ *
+ * <p>Only final events are read. A stream is <i>closed</i> while its keepers don't have it in memory, as when it is
+ * idle. The read opens such a stream once the range goes beyond the archive.
  *
  * <p>A subscription uses this read as its cursor, also while it follows the tail: {@link #follow} then records the
  * events that were delivered from memory.
  */
 public final class MergeRead implements PagedRead {
     private final StreamSource source;
+    /** The end of the range, inclusive. */
     private final Position through;
+
     private final LiveLogRead liveLog;
+    /**
+     * The reader's position at the start. Its arrival floors show which events the reader has already received as
+     * provisional ones. Those events are left out.
+     */
     private final ReaderPosition start;
     /**
      * The position up to which the sources have been searched. The next step reads after it. It may be ahead of
@@ -234,8 +244,11 @@ public final class MergeRead implements PagedRead {
     }
 
     /**
-     * Returns the position at which an archive page ends. If a full page ends among events that survived inside a gap,
-     * more of them may follow. The cursor then stays inside that gap.
+     * Returns the position at which an archive page ends. That is usually its last event or the end of its last gap,
+     * whichever is higher.
+     *
+     * <p>A gap may span events that survived the loss. Suppose that a gap goes from 10 to 90, and the page is full at
+     * the surviving event 40. The page then ends at 40, because a jump to 90 would skip the other survivors.
      */
     private Position lastOf(ArchivePage archived) {
         Position lastEvent = archived.events().count() > 0 ? archived.events().last() : Position.ZERO;

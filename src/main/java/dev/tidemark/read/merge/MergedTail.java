@@ -19,20 +19,29 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Reads the newest N events of a stream with several stripes, in two phases. First, the keeper of every stripe returns
- * the ids of its newest N events. Then the keepers return the payloads of the overall newest N. If a keeper doesn't
- * respond in time, its last published snapshot is used, and the result is incomplete. An event that has left memory
- * between the phases is read from the archive.
+ * Reads the newest N events of a stream with several stripes. Each instance serves one read.
+ *
+ * <ol>
+ *   <li>In phase one, the keeper of every stripe returns the ids of its newest N events. {@link #choose} takes the
+ *       overall newest N of them.
+ *   <li>In phase two, the keepers return copies of the chosen events. An event that has left memory between the phases
+ *       is read from the archive.
+ *   <li>{@link TailRead#toTail} adds older events from storage if memory had too few, and builds the result.
+ * </ol>
+ *
+ * <p>If a keeper doesn't respond in time, its last published snapshot is used, and the result is incomplete.
  */
 public final class MergedTail {
     private final StreamSource source;
     private final StripeTails keepers;
     private final int n;
+    /** The sealed view has only final events. The live view also has the provisional ones, above the frontier. */
     private final View view;
 
     /** Completes when the keepers' time is up, or when the read has ended. */
     private final Promise<Void> timeout = Promise.promise();
 
+    /** False once a keeper was too late, or a chosen event wasn't found. */
     private boolean complete = true;
 
     /** @param timeoutMs longest time that a keeper may take from now on ({@code tail_timeout}), for both phases together */
@@ -89,7 +98,12 @@ public final class MergedTail {
         return first.future();
     }
 
-    /** Chooses the newest N events overall, from the part for which the memory of all stripes is complete. */
+    /**
+     * Chooses the newest N events overall, from the part for which the memory of all stripes is complete.
+     *
+     * @param top the highest position that was asked for: the frontier in the sealed view, otherwise
+     *     {@link Position#MAX}
+     */
     private Choice choose(List<StripeNewest> stripes, Position top) {
         Position frontier = top;
         Position floor = Position.ZERO;
@@ -106,6 +120,8 @@ public final class MergedTail {
         // below the highest floor, where some stripe may have events that its memory lacks. Older events are read from
         // storage later, if they are needed.
         Position above = all.size() > n ? Position.max(floor, all.get(n)) : floor;
+        // The arrival floors for the reader's cursor: each stripe's newest entry id. Only a reader of provisional
+        // events needs them.
         List<Position> arrived = view == View.SEALED
                 ? List.of()
                 : stripes.stream().map(StripeNewest::arrived).toList();
@@ -155,6 +171,7 @@ public final class MergedTail {
         return choice;
     }
 
+    /** Returns the choice without the events up to {@code dropped}. */
     private static Choice above(Position dropped, Choice choice) {
         return new Choice(
                 choice.ids.stream()

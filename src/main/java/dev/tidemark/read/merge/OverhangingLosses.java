@@ -16,13 +16,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a read, and adds the losses that begin in its range and end after it. If the exact positions of lost events are
- * unknown, their loss spans surviving events, and is recorded only at its end. A read that stops earlier never passes
- * that record. A {@link LossIndex} finds such records in the archive.
+ * Wraps a read, and adds the <i>overhanging</i> losses: those that begin before the end of its range, and end after it.
  *
- * <p>For example, events were lost somewhere between the positions 10 and 90, and the archive records that at 90. A
- * read from 20 to 50 may lack some of these events, but never reaches the record. This class gives that reader the gap
- * from 10 to 50.
+ * <p>If the exact positions of lost events are unknown, their loss spans surviving events. The archive has a single
+ * excerpt for such a loss, at the loss's end. For example, events were lost somewhere between the positions 10 and 90,
+ * and the archive records that at 90. A read from 20 to 50 may lack some of these events, but never reaches that
+ * excerpt. This class gives that reader the gap from 10 to 50.
+ *
+ * <p>The losses are looked up once, before the first page. Recent ones are in the snapshot. Older ones must be searched
+ * in the archive above the range. A {@link LossIndex} lists the archive's pages that record a loss, and is cached, so
+ * that the next read needn't search again.
  */
 public final class OverhangingLosses implements PagedRead {
     /** A cache of the loss indexes of the most recently read streams. Any thread. */
@@ -35,8 +38,7 @@ public final class OverhangingLosses implements PagedRead {
         /**
          * Identifies a cached index.
          *
-         * @param version changes when the events of lost archive files are folded again from Redis. Those that aren't
-         *     found are recorded as losses, so new records may then lie among old events
+         * @param version changes when an index of the stream becomes outdated; see {@link OverhangingLosses#index}
          */
         record Key(StreamId stream, long version) {}
 
@@ -64,7 +66,9 @@ public final class OverhangingLosses implements PagedRead {
 
     private final StreamSource source;
     private final PagedRead read;
+    /** The end of the range, inclusive. */
     private final Position through;
+
     private final boolean descending;
 
     /** True once the losses were added to a page: the first of a falling read, or the last of a rising one. */
@@ -111,6 +115,8 @@ public final class OverhangingLosses implements PagedRead {
     /** Finds the losses that reach beyond the range's end, in the snapshot and in the archive, and cuts them there. */
     private Future<List<Gap>> lookUp() {
         StreamSnapshot memory = source.snapshot();
+        // UNREAD_AMONG_EVENTS: entries of an adopted stream vanished at unknown positions among its events. The
+        // snapshot, too, reports such a loss only to a reader that reaches the loss's end.
         List<Gap> inMemory = memory.losses().all().stream()
                 .filter(loss -> loss.kind() == Loss.Kind.UNREAD_AMONG_EVENTS
                         && loss.through().isAfter(through))
@@ -135,10 +141,15 @@ public final class OverhangingLosses implements PagedRead {
                 .toList());
     }
 
+    /**
+     * Returns an index of the archive from the range's end up to the watermark. Uses the cached one as far as it goes.
+     */
     private Future<LossIndex> index(StreamSnapshot memory) {
-        // A cached index is outdated once lost files were folded again, because that may put new records among old
-        // events. The count of lost events serves as the version. In an adopted stream, that count also rises with each
-        // missed entry, which would discard the index needlessly. So count its losses of files instead.
+        // If archive files are lost, the fold archives their events again, and records those that it can't find as
+        // losses. New losses then lie among old events, and a cached index lacks them. So the archive's count of lost
+        // events serves as the index's version.
+        // In an adopted stream, that count also rises with each entry that vanished unread, which would discard the
+        // index needlessly. So count only the other losses there.
         long version = source.generation().isAdopted()
                 ? memory.losses().all().stream()
                         .filter(loss -> !loss.isUnread())

@@ -65,6 +65,7 @@ final class PageBuilder {
         }
     }
 
+    /** Adds gaps to the page. They take no room. */
     void announce(List<Gap> more) {
         gaps.addAll(more);
     }

@@ -17,18 +17,34 @@ import io.vertx.core.Future;
 import java.util.List;
 
 /**
- * Reads a checked range page by page, up to its limit. The range that must be covered is fixed at the start: up to the newest acknowledged
- * event in the live view, and up to the frontier in the sealed view. The read is complete only if it has covered that range.
+ * Reads the range of a request page by page, up to the request's limit of events.
+ *
+ * <ol>
+ *   <li>{@link #start} parses the range and opens the stream. It refuses a cursor that is ahead of the stream, and by
+ *       default also one whose next events are gone.
+ *   <li>{@link #of} fixes the range's end, so that later appends don't prolong the read. It then chooses the class that
+ *       does the reading: {@link MergeRead} for a rising read, {@link ReverseRead} for a falling one.
+ *   <li>{@link #next} takes a page from that class, hides erased events, and adds the cursor.
+ * </ol>
+ *
+ * <p>The request chooses a <i>view</i>. The sealed view has only final events, and so ends at the frontier. The live
+ * view also has the provisional events above the frontier, up to the newest acknowledged event. The read is
+ * <i>complete</i> only if it has covered its range up to that end.
  */
 public final class RangeRead implements Reads.Scan {
+    /** Upper limit of {@link #cachedDepth}, in events. */
     private static final int CACHED_DEPTH_MAX = 1_000;
 
     private final StreamSource source;
     private final PagedRead read;
-    /** Greatest position that a cursor of this read may have. */
+    /**
+     * Greatest position that a cursor of this read may have. It limits only a read whose start time lies after the
+     * stream's end, and is {@link Position#MAX} otherwise.
+     */
     private final Position cursorMax;
 
     private final boolean descending;
+    /** True if the range ends at or before its start, so that no source is asked. */
     private final boolean empty;
 
     /**
@@ -38,11 +54,12 @@ public final class RangeRead implements Reads.Scan {
     private final boolean seesWholeRange;
 
     /**
-     * Distance from the stream's end, in events, up to which pages are cached in memory. It is limited to the depth of
-     * earlier reads, because a read of old history is rarely repeated.
+     * Pages that begin at most this many events before the stream's end are cached in memory. The value is limited to
+     * the distance that earlier reads have asked for, because a read of old history is rarely repeated.
      */
     private final int cachedDepth;
 
+    /** Number of events that the read may still return. */
     private long limit;
 
     private RangeRead(
@@ -78,8 +95,10 @@ public final class RangeRead implements Reads.Scan {
     }
 
     /**
-     * Refuses a cursor with two arrival floors for each stripe. Such a cursor comes from a spread stream with a window
-     * that has since been restored as a stream with stripes.
+     * Refuses a cursor with two floors for each stripe. A spread stream with an acceptance window gives out such
+     * cursors, because it needs two positions in each member. A backup of that stream may be restored as one stream
+     * with a stripe for each member. Its readers then come back with their old cursors, but a stripe has only one
+     * arrival floor.
      *
      * @throws Problem bad request, with a substitute cursor that has only the first floor of each stripe
      */
@@ -103,6 +122,7 @@ public final class RangeRead implements Reads.Scan {
     /** Starts a read of final events that accepts any positions, and reports removed events as gaps. */
     public static Future<Reads.Scan> start(StreamSource source, PositionRange range) {
         boolean earliest = range.after().equals(Position.ZERO);
+        // The kind TIME is used for any start that isn't checked as a cursor, although this one is no time.
         ReadRange.Start start = earliest ? ReadRange.Start.EARLIEST : ReadRange.Start.TIME;
         ReadRequest request =
                 new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
@@ -140,23 +160,25 @@ public final class RangeRead implements Reads.Scan {
             StreamSource source, StreamSnapshot snapshot, ReadRequest request, ReadRange range) {
         Reads.Scan scan = of(source, snapshot, request, range);
         // Only a rising read from a cursor fails if its next events are gone, and only if it didn't ask to go on.
-        boolean minds = range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
-        List<Gap> removed = minds ? source.removed(range.after(), range.through()) : List.of();
+        boolean failsOnGap =
+                range.start() == ReadRange.Start.CURSOR && !request.descending() && !request.continueOnGap();
+        List<Gap> removed = failsOnGap ? source.removed(range.after(), range.through()) : List.of();
         return removed.isEmpty()
                 ? Future.succeededFuture(scan)
                 : Future.failedFuture(source.gone(removed.get(0).reason()));
     }
 
     /**
-     * Fails if a position is so high that no reader can have reached it. Valid positions go up to the tail or the
-     * frontier, whichever is higher. They also cover the ids that a server's start has skipped, where the cursors of a
-     * lost server lie.
+     * Fails if a cursor's position is so high that no reader can have reached it. A position is valid up to the newest
+     * event or the frontier, whichever is higher. A server's start also skips the ids that the previous server may have
+     * assigned. Positions among those ids are valid too, because the previous server may have given them out as
+     * cursors.
      *
-     * <p>An adopted stream accepts any position. After a kill of the server, its readers may be ahead until the stream
-     * has read again the entries that were only in memory. These readers wait.
+     * <p>An adopted stream accepts any position. After a kill, the server must read the entries that were only in its
+     * memory from Redis again. Readers are ahead of the stream until then, and wait.
      *
-     * <p>Before a position is refused as ahead, the live log is checked. If this node was cut off, another one may have
-     * appended since, and the reader should retry.
+     * <p>Before a position is refused as ahead, the live log is checked. Another node may have taken the shard over
+     * unnoticed, and appended events. The cursor may then be right, and the reader should retry.
      */
     public static Future<Void> checkReached(StreamSource source, StreamSnapshot snapshot, Position position) {
         Position known = Position.max(
@@ -205,9 +227,9 @@ public final class RangeRead implements Reads.Scan {
         // If another node has taken the shard over, it may have later events. A rising read checks that when it reaches
         // its last page. A falling read begins with the newest events, so it must check now.
         boolean mayBeOutdated = request.descending() && !source.stream().isOurs();
-        // "known" becomes seesWholeRange. It is true if this process knows the stream's real end, or if the range ends
+        // The read sees its whole range if this process knows the stream's real end. It also does if the range ends
         // among the final events, so that newer ones don't matter.
-        boolean known = (snapshot.isOpen() && !source.isCatchingUp() && !mayBeOutdated)
+        boolean seesWholeRange = (snapshot.isOpen() && !source.isCatchingUp() && !mayBeOutdated)
                 || !range.through().isAfter(finalEnd);
         boolean earliest = range.start() == ReadRange.Start.EARLIEST;
         PagedRead read;
@@ -220,7 +242,7 @@ public final class RangeRead implements Reads.Scan {
                     .next();
             List<Slice> provisional = withProvisional ? provisional(snapshot, range) : List.of();
             // Provisional events come only from memory. If memory begins above the frontier, some may be missing.
-            known &= !withProvisional || snapshot.covers(finalEnd);
+            seesWholeRange &= !withProvisional || snapshot.covers(finalEnd);
             read = new LiveViewRead.Falling(
                     source,
                     provisional,
@@ -237,10 +259,11 @@ public final class RangeRead implements Reads.Scan {
             }
         }
         if (through.isBefore(finalEnd)) {
-            // The range ends before the stream does. A loss may begin inside the range and be recorded after it.
+            // The range ends before the stream does. A loss may begin inside the range and end above it. The archive
+            // records a loss only at its end, which this read never reaches. The wrapper reports such losses.
             read = OverhangingLosses.around(source, read, through, request.descending());
         }
-        return new RangeRead(source, read, cursorMax, request, range.isEmpty(), known);
+        return new RangeRead(source, read, cursorMax, request, range.isEmpty(), seesWholeRange);
     }
 
     /** False for an adopted stream whose ids aren't timestamps. */
@@ -277,10 +300,12 @@ public final class RangeRead implements Reads.Scan {
                 : new MergePage(page.events(), page.gaps(), MergePage.End.UNREACHABLE, false);
     }
 
+    /** Turns a page of the inner read into a page for the client, and counts its events against the limit. */
     private ReadPage page(MergePage page) {
         VisibleEvents visible = VisibleEvents.of(source, page.events(), page.gaps(), descending);
         limit -= Slice.count(visible.events());
         source.recordRangeDepth(page.events(), cachedDepth);
+        // "bounded": the read has reached the end of its range. "end": no page follows, for that or another reason.
         boolean bounded = empty || page.end() == MergePage.End.REACHED;
         boolean end = bounded || limit == 0 || page.end() == MergePage.End.UNREACHABLE;
         // A page that reaches the range's end is complete only if this node still owns the stream. Otherwise the new
@@ -295,9 +320,12 @@ public final class RangeRead implements Reads.Scan {
     }
 
     /**
-     * False for a gap in which no event id can lie: before the first possible id, or after the last id of a
-     * millisecond. A cursor can't name such positions, so they can be left over from a gap that the reader has already
-     * passed.
+     * False for a gap in which no event id can lie: before the first possible id, or after the last possible id of a
+     * millisecond.
+     *
+     * <p>Positions are finer than event ids, and a cursor can hold only an event id. So if a gap ends between two
+     * possible ids, the reader's cursor stops just short of the gap's end. The reader's next request would report the
+     * empty remainder as a new gap.
      */
     private boolean canHoldEvents(Gap gap) {
         // Keep every gap of an adopted stream, whose ids have another form, and every gap with a count of events. Drop

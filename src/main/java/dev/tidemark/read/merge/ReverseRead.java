@@ -16,30 +16,44 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Reads a stream from newer to older events. The archive can read backwards by itself. For events above the archive, this class first finds
- * where a page begins. Then a {@link MergeRead} reads upwards from there, and the result is reversed.
+ * Reads a stream's final events from newer to older. The unread range lies between {@link #after} and {@link #before},
+ * and shrinks from the top:
+ *
+ * <ol>
+ *   <li>Events in memory and in the live log are read in stretches. {@link #startAbove} counts backwards to find where
+ *       a stretch begins that fits the page. {@link #readUp} then reads that stretch upwards with a {@link MergeRead},
+ *       which finds the gaps and copes with folds and trims. The result is reversed.
+ *   <li>The archive can read backwards by itself ({@link #takeArchive}).
+ *   <li>At the bottom, {@link #finish} reports a gap if the range's oldest events were pruned, erased or lost with
+ *       their files.
+ * </ol>
  */
 public final class ReverseRead implements PagedRead {
     /** Maximum number of entries that one call to the live log asks for. */
     private static final int LIVE_PAGE = 128;
 
     private final StreamSource source;
+    /** The lower end of the range, exclusive. */
     private final Position after;
+
     private final boolean toEarliest;
-    /** The position from which on everything has been read. It moves down, towards {@link #after}. */
+    /** The upper end of the unread range, exclusive. Everything from here upwards has been read. */
     private Position before;
 
     /**
-     * The lowest event that was returned; at first the upper bound. {@link #before} jumps to the range's start when the
-     * archive has nothing more, while this position stays. So {@link #finish} looks for removed events below it.
+     * The lowest event that was returned; at first the range's upper end. This is needed besides {@link #before}, which
+     * jumps to the range's lower end when the archive has nothing more. {@link #finish} looks for removed events below
+     * this position.
      */
     private Position lowestReturned = Position.MAX;
 
+    /** True once the first step has lowered {@link #before} to the stream's end. */
     private boolean started;
+    /** False if the read began at the archive's end because Redis was unreachable, so that it may lack newer events. */
     private boolean complete = true;
 
     /** True once {@link #finish} has reported the removed events. */
-    private boolean bottomDone;
+    private boolean removedAreReported;
     /**
      * Average size of the last events from the live log. It turns a limit of bytes into a count, which is all that
      * Redis accepts.
@@ -118,6 +132,7 @@ public final class ReverseRead implements PagedRead {
         });
     }
 
+    /** Opens the stream, and then goes on with the page. Only an open stream shows its events above the archive. */
     private Future<MergePage> open(PageBuilder page) {
         return source.open().compose(opened -> {
             if (opened) {
@@ -271,12 +286,12 @@ public final class ReverseRead implements PagedRead {
 
     /** Ends the read, and reports the older events of the range that were removed with whole files. */
     private Future<MergePage> finish(PageBuilder page) {
-        if (!bottomDone) {
+        if (!removedAreReported) {
             // A read to the earliest event expects nothing that retention has pruned, so that part is no gap.
             Position expected = toEarliest ? Position.max(after, source.prunedThrough()) : after;
             page.announce(source.removed(expected, lowestReturned.previous()));
         }
-        bottomDone = true;
+        removedAreReported = true;
         return Future.succeededFuture(page.falling(MergePage.End.REACHED, complete));
     }
 }

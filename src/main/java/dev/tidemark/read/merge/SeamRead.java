@@ -17,8 +17,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes seams from values in memory. Redis is asked only after a restart, until the first fold has measured the live
- * log. Stateless; any thread.
+ * Computes a stream's {@link Seam}: the status that shows where the archive ends and the live log begins, with counts
+ * and sizes of both. Stateless; any thread.
+ *
+ * <p>Nearly all values come from memory. The first entry, length and size of the live log are a <i>measurement</i>,
+ * which a fold takes in Redis after its trim, or a stripe at its opening. Events that were appended since are added
+ * from the snapshot. Only {@link #read} asks Redis, and only if there is no measurement.
  */
 public final class SeamRead {
     private final Function<LiveStream, FoldStatus> folds;
@@ -84,6 +88,8 @@ public final class SeamRead {
         long archivedEvents = source.archivedEvents();
         return new Seam(
                 earliest(source, first),
+                // In a cluster, clients see W only as far as the tier has the events. So the value never goes back
+                // after a take-over.
                 Position.min(watermark, archive.shownWatermark()),
                 first,
                 snapshot.isOpen() ? snapshot.frontier() : watermark,
@@ -136,6 +142,7 @@ public final class SeamRead {
         return (live == null ? 0 : live.bytes()) + (seen == null ? 0 : snapshot.payloadBytesAfter(seen));
     }
 
+    /** The oldest event that can still be read; {@link Position#ZERO} if neither archive nor memory has one. */
     public static Position earliest(StreamSource source) {
         return earliest(source, first(source.snapshot(), Position.ZERO));
     }
@@ -149,14 +156,16 @@ public final class SeamRead {
                 : horizon.equals(Position.ZERO) ? firstLive : first(source.snapshot(), horizon);
     }
 
+    /** The first final event in memory after a position; {@link Position#ZERO} if there is none. */
     private static Position first(StreamSnapshot snapshot, Position after) {
         List<Slice> first = snapshot.after(after, 1, 1);
         return first.isEmpty() ? Position.ZERO : first.get(0).first();
     }
 
     /**
-     * Age of the oldest event above the watermark W, by the stream clock. If memory doesn't hold that event, this is
-     * the greatest age that is possible by W and the start of the live log.
+     * Age of the oldest event above the watermark W, by the stream clock. If memory doesn't hold that event, its time
+     * is unknown. The result is then an upper bound, because the event can't be older than W or than the live log's
+     * first event.
      */
     private long lagMs(StreamSnapshot snapshot, Position watermark, Position firstLive) {
         if (!snapshot.isOpen() || !snapshot.tail().isAfter(watermark)) {

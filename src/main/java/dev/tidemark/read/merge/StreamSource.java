@@ -43,9 +43,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One read's access to the three sources of a stream: memory, live log and archive. Failures of the archive come as
- * {@link Problem}, and those of the live log as {@link LiveLogException}. So an unreachable source never looks like an
- * empty one.
+ * One read's access to the three sources of a stream: memory, live log and archive. The read classes of this package
+ * decide which source to ask. This class makes the calls, on the right threads and within the limits of memory.
+ *
+ * <p>Each read gets a source of its own, which is set up before the read begins. All options may be left out:
+ * {@link #countIn} for metrics, {@link #setBudget} and {@link #collectIn} for limits of memory, {@link #setCaches} for
+ * shortcuts, and {@link #thinBy} for a filter. A read then usually calls {@link #open}, takes a {@link #snapshot} of
+ * memory, and gets older events from {@link #archived} or {@link #live}.
+ *
+ * <p>Events can be missing in two ways, and readers get a gap for both:
+ *
+ * <ul>
+ *   <li><i>Removed</i> events lay at the stream's start. Retention has pruned them, an erasure has put them below the
+ *       horizon, or the archive's oldest files are lost. See {@link #removed(Position, Position)}.
+ *   <li><i>Losses</i> may lie anywhere, for example where Redis lost entries before their fold. See
+ *       {@link #gaps(Position, Position)}.
+ * </ul>
+ *
+ * <p>A stream is <i>open</i> while its keepers have it in memory. The snapshot of a <i>closed</i> stream, such as an
+ * idle one, shows nothing.
+ *
+ * <p>Failures of the archive come as {@link Problem}, and those of the live log as {@link LiveLogException}. So an
+ * unreachable source never looks like an empty one.
  */
 public class StreamSource {
     private static final ClientMemory UNLIMITED = ClientMemory.unlimited();
@@ -53,7 +72,9 @@ public class StreamSource {
     private final LiveStream stream;
     private final ArchiveReader archive;
     private final LiveLogReader liveLog;
+    /** The threads for blocking reads of the archive on the local disk. */
     private final Workers workers;
+    /** The threads for archive reads that wait for another machine, such as the tier. */
     private final Workers farWorkers;
 
     private @Nullable ReadMetrics metrics;
@@ -61,10 +82,13 @@ public class StreamSource {
     /** The filter that reads of the archive apply; null if there is none. */
     private @Nullable Sieve sieve;
 
+    // The shard's shortcuts for reads. All three are null without setCaches().
     private @Nullable StripeTails keepers;
     private @Nullable LiveTail liveTail;
     private OverhangingLosses.@Nullable Indexes indexes;
+    /** See {@link #markCatchingUp}. */
     private boolean catchingUp;
+    /** The server's limits on the heap that requests use. Each page from storage goes through one of its read lanes. */
     private ClientMemory memory = UNLIMITED;
     /** The memory lease of a read that collects events, such as a tail; null for a read that passes each page on. */
     private @Nullable Lease collected;
@@ -103,9 +127,9 @@ public class StreamSource {
     /**
      * Connects the shard's shortcuts for reads.
      *
-     * @param tails caches events from storage in the keeper's memory
+     * @param tails the stream's keepers, which can put events that were read from storage back into memory
      * @param live reads short tails from the live log
-     * @param shared the cache of loss indexes
+     * @param shared the cache of the indexes that locate losses in archives
      */
     public void setCaches(StripeTails tails, LiveTail live, OverhangingLosses.Indexes shared) {
         indexes = shared;
@@ -117,7 +141,7 @@ public class StreamSource {
         return indexes == null ? new OverhangingLosses.Indexes() : indexes;
     }
 
-    /** Offers events from storage to the keeper's memory, so that the next read finds them there. */
+    /** Passes events that were read from storage to the keeper, which may keep them in memory for the next read. */
     void cacheTail(List<Slice> events) {
         if (keepers != null) {
             keepers.cacheTail(stream, events);
@@ -130,8 +154,11 @@ public class StreamSource {
     }
 
     /**
-     * Returns a page's depth: the number of events from its first one to the stream's end. Also records twice that
-     * depth at the stream, so that memory keeps enough events for a reader that falls further behind.
+     * Returns a page's <i>depth</i>: the number of events from its first one to the stream's end. A page that begins at
+     * ordinal 901 of 1,000 has the depth 100. The result is 0 for an empty page, and for a stream with several stripes.
+     *
+     * <p>If the depth is within the stream's {@code tail_capacity}, this also asks the stream to keep twice as many
+     * events in memory. So memory still has enough events for a reader that falls further behind.
      */
     @CanIgnoreReturnValue
     long recordDepth(List<Slice> page) {
@@ -147,8 +174,8 @@ public class StreamSource {
     }
 
     /**
-     * Records the depth of a range's page. Caches the page in memory if it adjoins the events there, and is no deeper
-     * than {@code keptDepth}.
+     * Records the depth of a page of a range read; see {@link #recordDepth}. Also caches the page in memory, if it
+     * adjoins the events there and its depth is at most {@code keptDepth}.
      */
     void recordRangeDepth(List<Slice> page, int keptDepth) {
         long depth = recordDepth(page);
@@ -197,8 +224,8 @@ public class StreamSource {
     }
 
     /**
-     * Records that this adopted stream's key has entries that weren't read yet. A range that reaches them is
-     * incomplete.
+     * Records that this adopted stream's Redis key has entries that the server hasn't taken in yet. A read whose range
+     * goes beyond the known events is then reported as incomplete.
      */
     public void markCatchingUp() {
         catchingUp = true;
@@ -238,16 +265,19 @@ public class StreamSource {
     }
 
     /**
-     * The position up to which the archive is read: the watermark W, or a lower one after the archive's newest files
-     * were lost. W stays then, while the fold searches memory and Redis for their events.
+     * The position up to which the archive can be read. That is usually the watermark W. If the archive's newest files
+     * were lost, W doesn't go back, but this position does, until the fold has archived their events again.
      */
     public Position watermark() {
         return archive.readableThrough();
     }
 
     /**
-     * Reads W again after a page of the live log. The result is never below {@code before}, which was W when the page
-     * was requested.
+     * Reads W again after a page of the live log. If a fold has passed the page's start meanwhile, a trim may have
+     * removed some of its events, and the caller must read them from the archive. A simulation overrides this method to
+     * show that events go missing without that check.
+     *
+     * @param before W when the page was requested; the result is never below it
      */
     protected Position watermarkAgain(Position before) {
         return Position.max(before, archive.readableThrough());
@@ -265,11 +295,17 @@ public class StreamSource {
 
     /**
      * Combines the gaps of an archive page with the stream's own list of {@link Losses} between two positions. A loss
-     * that both have is reported once.
+     * that both have is reported once. There are three cases:
      *
-     * <p>An open stream has that list in its snapshot. If a closed stream is written in id order, its archive is
-     * enough. Otherwise a loss may begin among the archived events and end after them, so that the archive doesn't
-     * record it yet. Such losses are taken from the stream's record, up to the archive's end.
+     * <ul>
+     *   <li>An open stream has its list in the snapshot.
+     *   <li>A closed stream has an empty list. With one stripe and no acceptance window, the archive's gaps are enough.
+     *   <li>In any other closed stream, a loss may begin among the archived events and end above W. The archive records
+     *       a loss only at its end, and so lacks this one. Such losses are taken from the stream's record, and cut at
+     *       W.
+     * </ul>
+     *
+     * @param archived the gaps that the archive has returned with the page
      */
     List<Gap> gaps(Position after, Position through, List<Gap> archived) {
         StreamSnapshot now = snapshot();
@@ -286,6 +322,7 @@ public class StreamSource {
         return stream.isDeleted();
     }
 
+    /** The error for a reader whose stream is gone: not found, or {@link #renewed} if a new stream replaces it. */
     public Problem deleted() {
         return stream.isRenewed() || stream.hasBegunRenewal()
                 ? renewed(stream)
@@ -314,7 +351,10 @@ public class StreamSource {
         return stream.erasure().through();
     }
 
-    /** The oldest archived event above the horizon, or for a moment a position just before it; {@link Position#ZERO} if there is none. */
+    /**
+     * The oldest archived event above the horizon; {@link Position#ZERO} if there is none. Just after an erasure, the
+     * result may be a position below that event.
+     */
     public Position earliestArchived() {
         Erasure.Horizon erased = stream.erasure().horizon();
         Position stored = archive.earliest();
@@ -330,7 +370,7 @@ public class StreamSource {
                 : Position.ZERO;
     }
 
-    /** Number of archived events above the horizon. */
+    /** Number of events that the archive still has above the horizon. */
     long archivedEvents() {
         long erased = stream.erasure().horizon().events();
         if (erased == 0) {
@@ -339,6 +379,7 @@ public class StreamSource {
         // The horizon counts erased events from the stream's very beginning, pruned ones included. So subtract them
         // from all events ever archived. With 100 ever archived and 30 erased, 70 remain. If retention has pruned 50,
         // the archive's own count of 50 is the lower one, and applies.
+        // uncounted() is the number of events from files of an older format, which stored no counts.
         long ever = archive.count().stripes().values().stream()
                 .mapToLong(stripe -> stripe.uncounted() + stripe.events())
                 .sum();
@@ -346,7 +387,8 @@ public class StreamSource {
     }
 
     /**
-     * Lists the removed ranges at the stream's start. Events up to the horizon are included, and reported as expired.
+     * Lists the removed ranges at the stream's start, in rising order. Pruned events and erased events up to the
+     * horizon form one gap with the reason EXPIRED. Gaps for lost files may follow.
      */
     private List<Gap> removed() {
         List<Gap> files = archive.removed();
@@ -379,7 +421,7 @@ public class StreamSource {
         return within;
     }
 
-    /** The position up to which everything is gone with the oldest files of the archive; {@link Position#ZERO} if nothing is. */
+    /** The end of the last removed range at the stream's start; {@link Position#ZERO} if nothing is removed. */
     Position removedThrough() {
         List<Gap> removed = removed();
         return removed.isEmpty()
@@ -387,7 +429,10 @@ public class StreamSource {
                 : removed.get(removed.size() - 1).to();
     }
 
-    /** The position up to which retention has pruned the archive; {@link Position#ZERO} if it never has. */
+    /**
+     * The position up to which events were removed on purpose, by retention or up to the horizon; {@link Position#ZERO}
+     * if none were. Unlike {@link #removedThrough}, this leaves out lost files.
+     */
     public Position prunedThrough() {
         return removed().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.EXPIRED)
@@ -433,6 +478,7 @@ public class StreamSource {
                 });
     }
 
+    /** Reads a page of the archive upwards, from {@code after} (exclusive) to {@code through} (inclusive). */
     Future<ArchivePage> archived(Position after, Position through, int eventsMax, long bytesMax) {
         return page(
                 archive.isRemote(after),
@@ -440,6 +486,7 @@ public class StreamSource {
                 () -> archive.read(after, through, eventsMax, toInt(bytesMax), sieve));
     }
 
+    /** Reads a page of the archive downwards, from {@code before} (exclusive) to {@code from} (inclusive). */
     Future<ArchivePage> archivedReverse(Position before, Position from, int eventsMax, long bytesMax) {
         return page(
                 archive.isRemote(before, from),
@@ -453,16 +500,16 @@ public class StreamSource {
     }
 
     /**
-     * Reads a page of the archive through the queue that limits the memory of such reads: one for the tier, one for the
-     * disk, and one for reads with a filter.
+     * Reads a page of the archive through a read lane, the queue that limits the memory of such reads. There is one
+     * lane for the tier, one for the disk, and one for disk reads with a filter.
      *
      * @param far true if the read goes to the tier
      * @param bytes the memory that the page may need
      */
     private <T> Future<T> page(boolean far, long bytes, Callable<T> read) {
         if (far && farWorkers.onlyWaits()) {
-            // These workers are a stand-in that only waits and then fails. The read needs no memory, so it skips the
-            // queue.
+            // This shard has an interim owner, which is still fetching the archives. Its far workers only hold the read
+            // back for a while, and then fail it. The read needs no memory, so it skips the lane.
             return on(/* far= */ true, read);
         }
         ReadLane lane = far ? memory.tier : sieve == null ? memory.disk : memory.search;
@@ -481,7 +528,7 @@ public class StreamSource {
                 () -> new LiveLogException(LiveLogException.Kind.NOT_SENT, "Redis doesn't respond to earlier reads"));
     }
 
-    /** Reads entries of a stripe. */
+    /** Reads up to {@code count} entries of a stripe's live log. The two positions are entry ids. */
     public Future<LiveLogPage> live(int stripe, Position after, Position through, int count) {
         return livePage(count, () -> liveLog.range(stream.stripe(stripe), after, through, count));
     }
@@ -491,8 +538,8 @@ public class StreamSource {
     }
 
     /**
-     * The error while lost archive files are folded again. Until that is done, the live log can replace the archive
-     * only if its entries are in id order.
+     * The error for a reader of a stream with an acceptance window while lost archive files are folded again. The live
+     * log can't stand in for those files, because its entries aren't in id order.
      */
     Problem refoldProblem() {
         return new Problem(

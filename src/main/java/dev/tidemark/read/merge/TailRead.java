@@ -18,13 +18,21 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Reads the newest N events of a stream, as one snapshot shows them. Events in memory are returned at once. The rest is
- * read downwards from live log and archive. Stateless.
+ * Reads the newest N events of a stream, as one snapshot shows them. Stateless.
  *
- * <p>Memory has all events above its <i>floor</i>. Older ones come from a <i>falling</i> read, which goes from new to
- * old. Events above the frontier are <i>provisional</i>, because a late event may still be sorted before them; the
- * sealed view leaves them out. A cursor after provisional events has an <i>arrival floor</i> for each stripe: the entry
- * id up to which the reader has everything that arrived.
+ * <ol>
+ *   <li>{@link #inMemory} takes the newest events from the snapshot. Usually these are enough.
+ *   <li>Otherwise {@link #below} adds older events from the live log or the archive. Memory has all events above its
+ *       <i>floor</i>, so the older ones are read downwards from there.
+ *   <li>{@link #toAnswer} hides erased events, and cuts the tail to its limit of bytes.
+ * </ol>
+ *
+ * <p>The tail is <i>incomplete</i> if it may lack one of the N events: a source was unreachable, a loss lies among the
+ * events, or the limit of bytes has cut the tail.
+ *
+ * <p>Events above the frontier are <i>provisional</i>, because a late event may still be sorted before them. A request
+ * for the sealed view leaves them out. A cursor after provisional events has an <i>arrival floor</i> for each stripe:
+ * the entry id up to which the reader has everything that arrived.
  */
 public final class TailRead {
     /** Size of the pages that are read from live log and archive. Memory is reserved for each. */
@@ -65,7 +73,7 @@ public final class TailRead {
                         n,
                         bytesMax,
                         false)
-                .map(deep -> toAnswer(source, deep.events(), false, cursor, bytesMax));
+                .map(withOlder -> toAnswer(source, withOlder.events(), false, cursor, bytesMax));
     }
 
     private static InMemory inMemory(StreamSource source, StreamSnapshot snapshot, int n, View view) {
@@ -99,11 +107,12 @@ public final class TailRead {
         int held = Slice.count(events);
         source.countRead(Origin.MEMORY, held);
         int missing = n - held;
-        // `joins` is true if the events from memory adjoin the older ones that are read below. With several stripes,
-        // one stripe's memory may begin above the stream's frontier. The code below reads older events only up to the
-        // frontier, and provisional ones come only from above the floor. For example, with the frontier at 100 and the
-        // floor at 120, neither source supplies the events between the two, and the tail is incomplete. That doesn't
-        // matter if memory had enough events, or if the tail has no arrival floors, as in the sealed view.
+        // "joins" is false if events may be missing between those from memory and the older ones. That can happen with
+        // several stripes, where memory's floor may lie above the frontier. For example, take the frontier at 100 and
+        // the floor at 120. Older events are read only up to 100, and provisional ones come only from above 120. The
+        // tail then lacks the events in between.
+        // No such hole matters if memory had enough events, or if the tail has no provisional events, and so no arrival
+        // floors.
         boolean joins = missing == 0
                 || !inMemory.floor.isAfter(inMemory.end.through())
                 || inMemory.end.floors().isEmpty();
@@ -116,17 +125,21 @@ public final class TailRead {
         // lower.
         Position before = Position.min(inMemory.floor, inMemory.end.through()).next();
         return below(source, before, events, missing, bytesMax - Slice.jsonBytes(events), whole)
-                .map(deep -> toAnswer(
+                .map(withOlder -> toAnswer(
                         source,
-                        deep.events,
-                        deep.complete && hasNoGap(source, snapshot, deep.events, n),
+                        withOlder.events,
+                        withOlder.complete && hasNoGap(source, snapshot, withOlder.events, n),
                         cursor,
                         bytesMax));
     }
 
     /**
-     * Adds the events below memory. Tries a shortcut first, which reads them from the live log alone. The shortcut
-     * returns nothing unless the live log certainly has them. A falling read over all sources follows then.
+     * Adds the events below memory. First tries {@link LiveTail}, a shortcut that reads them from the live log alone.
+     * If the shortcut returns nothing, a falling read over all sources follows.
+     *
+     * @param before the exclusive upper bound of the older events
+     * @param newer the events from memory
+     * @param complete false if the tail is already known to be incomplete
      */
     private static Future<WithOlder> below(
             StreamSource source, Position before, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
@@ -170,7 +183,13 @@ public final class TailRead {
     /** The newest events, including those found below memory. */
     record WithOlder(List<Slice> events, boolean complete) {}
 
-    /** Puts up to {@code wanted} older events from a falling read before the {@code newer} ones. */
+    /**
+     * Puts up to {@code wanted} older events from a falling read before the {@code newer} ones. If storage fails after
+     * some events were found, returns those as an incomplete tail.
+     *
+     * @param bytesRoom the bytes of JSON that the older events may take
+     * @param complete false if the tail is already known to be incomplete
+     */
     static Future<WithOlder> readOlder(
             StreamSource source, ReverseRead read, List<Slice> newer, int wanted, long bytesRoom, boolean complete) {
         if (bytesRoom <= 0) {

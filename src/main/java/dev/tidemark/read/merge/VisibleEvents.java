@@ -9,9 +9,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Applies erasures to events, as the last step of every range, tail and subscription. The step takes the horizon and
- * the single erased events from the same version of the stream's record. A new horizon removes the single events below
- * it from the record. With mixed versions, a page that was read under the old horizon would show their payloads.
+ * The events and gaps of a page after erasures were applied. This is the last step of every range, tail and
+ * subscription.
+ *
+ * <p>The stream's record lists erasures in two forms: a horizon, up to which everything is erased, and single events
+ * above it. A new horizon removes the single events below it from the list. So this class takes both from one version
+ * of the record. Suppose that event 50 is erased, and the horizon then moves from 10 to 60. The old horizon with the
+ * new list would show the payload of event 50.
  */
 public record VisibleEvents(List<Slice> events, List<Gap> gaps) {
     private static final Comparator<Gap> RISING = Comparator.comparing(Gap::from);
