@@ -104,6 +104,9 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     public StreamSettings settings = PRUNED;
 
+    /** Adds a second stripe without events, so that followers get events in the order of arrival. */
+    public boolean hasEmptyStripe;
+
     public boolean redisAway;
     public boolean archiveAway;
     boolean deleted;
@@ -571,12 +574,14 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
 
     @Override
     public int stripes() {
-        return 1;
+        return hasEmptyStripe ? 2 : 1;
     }
 
     @Override
     public StripeSnapshot snapshot(int stripe) {
-        return snapshot;
+        return stripe == 0
+                ? snapshot
+                : Snapshots.of(List.of(), 0, Position.ZERO, Position.ZERO, snapshot.frontier(), 0);
     }
 
     @Override

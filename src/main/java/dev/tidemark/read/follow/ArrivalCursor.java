@@ -20,16 +20,17 @@ final class ArrivalCursor {
     @Nullable
     ReaderPosition now;
 
-    /** The stream's last ordinal, summed over its stripes, at the last call of {@link #hasAll}; 0 before the first. */
+    /** The stream's last ordinal, summed over its stripes, from which the follower's {@link #lag} is counted. */
     private long ordinal;
 
     private final SealedNotices notices = new SealedNotices();
 
     /**
      * Returns the position just after the events that {@code merge} has read. These events are final, so the follower
-     * needs no notice for them.
+     * needs no notice for them. Its lag is counted from {@code snapshot} on.
      */
     ReaderPosition after(MergeRead merge, StreamSnapshot snapshot) {
+        ordinal = snapshot.lastOrdinal();
         notices.knows(merge.cursor());
         return merge.readerPosition(merge.cursor()).withFloorsFor(snapshot);
     }
@@ -39,7 +40,7 @@ final class ArrivalCursor {
         ordinal = snapshot.lastOrdinal();
     }
 
-    /** Number of events since the follower last had all of them. */
+    /** Number of events since the follower left the history, or last had all of them. */
     long lag(StreamSnapshot snapshot) {
         return snapshot.lastOrdinal() - ordinal;
     }

@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class StreamSubscriptionTest {
     private static final ReadLimits PACE = new ReadLimits(100, 100_000, 10, 10_000, 50, 3, 1_000);
@@ -354,6 +356,35 @@ class StreamSubscriptionTest {
         rest();
         assertEquals(List.of("hello", "caughtUp", "events", "closed OVERLOADED"), recorder.said);
         assertEquals(world.cursor(10), recorder.closedCursor.toString());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void historyThatFillsTheConnectionDoesNotCountAsLagInAStreamWithStripes(Slow slow) {
+        world.hasEmptyStripe = true;
+        world.append(100);
+        recorder.onEvents = () -> recorder.writable = recorder.given.size() != 100;
+        Subscription subscription = subscribe(recorder, "earliest", -1, false, slow);
+        world.append(5);
+        rest();
+        recorder.writable = true;
+        subscription.drained();
+        rest();
+        assertEquals(List.of("hello", "events", "caughtUp", "events"), recorder.said);
+        assertEquals(positions(1, 105), recorder.given);
+
+        recorder.writable = false;
+        world.append(80);
+        rest();
+        recorder.writable = true;
+        subscription.drained();
+        rest();
+        String expected = switch (slow) {
+            case ARCHIVE -> "fellBehind";
+            case SKIP -> "gap skipped";
+            case CLOSE -> "closed OVERLOADED";
+        };
+        assertEquals(expected, recorder.said.get(4));
     }
 
     @Test
