@@ -66,7 +66,7 @@ public final class AccessControl {
     public final String ownToken = Tokens.random(new SecureRandom());
 
     /**
-     * Reads tokens and keys. Blocks. Without both, everybody may do everything.
+     * Reads tokens and keys. Blocking I/O. Without both, everybody may do everything.
      *
      * @param tokens file with our own tokens; null for none
      * @param jwt the source of JSON Web Tokens; null for none
@@ -112,7 +112,8 @@ public final class AccessControl {
     }
 
     /**
-     * Reloads tokens and keys if they have changed. A failure changes nothing, and the next call tries again. Blocks.
+     * Reloads tokens and keys if they have changed. A failure changes nothing, and the next call tries again. Blocking
+     * I/O.
      */
     public void reload() {
         tokensFile.ifChanged(this::takeTokens);

@@ -19,7 +19,7 @@ public final class IgnoredKeys {
     private final Path file;
     private final Set<String> lines = ConcurrentHashMap.newKeySet();
 
-    /** Reads the file, if there is one. Blocks. */
+    /** Reads the file, if there is one. Blocking I/O. */
     public IgnoredKeys(Path file) {
         this.file = file;
         try {

@@ -6,9 +6,11 @@ import java.util.Map;
 /**
  * The verified end of an archive, and the counts up to there.
  *
- * @param watermark the last trusted event id; {@link Position#ZERO} if there is none
- * @param stripes counts of each stripe; a stripe without any is left out
- * @param missing archived events whose files were lost rather than pruned, as found when the archive was opened
+ * @param watermark W, the id of the newest event that is known to be intact and fsynced; {@link Position#ZERO} if there
+ *     is none
+ * @param stripes the counts by the stripe's index. A stripe with nothing to count has no entry, so use {@link #of}
+ * @param missing number of archived events whose files were lost rather than pruned, as found when the archive was
+ *     opened
  */
 public record ArchiveCount(Position watermark, Map<Integer, StripeCount> stripes, long missing) {
     public ArchiveCount {

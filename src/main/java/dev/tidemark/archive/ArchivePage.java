@@ -6,11 +6,13 @@ import dev.tidemark.event.id.Gap;
 import java.util.List;
 
 /**
- * One page of an archive's events, in ascending order.
+ * One page of an archive's events, in ascending order. That holds for a falling read too, whose pages come newest
+ * first.
  *
  * @param events may be empty
  * @param gaps gaps in the part of the range that the page covers
- * @param more true if the range continues after the page (in reverse: before the page)
+ * @param more true if the range continues after the page (in a falling read: before the page), so that the caller must
+ *     read another
  */
 public record ArchivePage(Chunk events, List<Gap> gaps, boolean more) {
     public ArchivePage {

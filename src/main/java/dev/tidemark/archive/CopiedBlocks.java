@@ -6,9 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The excerpts of an {@link ArchiveCopy}, stored as an ascending sequence of segment blocks. Such a block is a run of
  * excerpts, not one compressed block of events. Every block ends with an event, unless it is a checkpoint of producers.
+ *
+ * <p>A reader finds a block with {@link #addressAfter}, moves with {@link #next} or {@link #previous}, and gets each
+ * block's bytes with {@link #read}.
  */
 public interface CopiedBlocks {
-    /** The address of a block. */
+    /** The address of a block: the index of its segment in the copy, and its index in that segment, both from 0. */
     record Address(int segment, int block) {
         /** True for the first block of the copy. */
         boolean isFirst() {
@@ -20,9 +23,11 @@ public interface CopiedBlocks {
     @Nullable
     Address addressAfter(Position position);
 
+    /** The following block, which may lie in the next segment; null after the copy's last block. */
     @Nullable
     Address next(Address address);
 
+    /** The preceding block; null before the copy's first block. */
     @Nullable
     Address previous(Address address);
 

@@ -5,8 +5,8 @@ import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the end of the last gap, of damaged or lost events, in one copy of an archive. Decompresses no events. One
- * thread.
+ * Finds the end of the last gap, of damaged or lost events, in one copy of an archive. The caller passes all excerpts
+ * in order to {@link #take}, and then asks {@link #through}. Decompresses no events. One thread.
  */
 public final class CopiedGaps {
     private final Excerpt excerpt = new Excerpt();

@@ -2,7 +2,10 @@ package dev.tidemark.archive;
 
 import dev.tidemark.event.id.Position;
 
-/** The entries of a shared queue in the tier. Calls block, and throw an {@link ArchiveException} while the tier is unreachable. Any thread. */
+/**
+ * Reads the tier's copy of a shared queue. The queue is stored like a stream: each entry is an event, and the entry's
+ * number is its position. Calls block, and throw an {@link ArchiveException} while the tier is unreachable. Any thread.
+ */
 public interface QueueCopy {
     /** The newest entry; {@link Position#ZERO} if there is none. */
     Position through();

@@ -37,6 +37,7 @@ public final class UnpackedParts {
             count += excerpt.span();
             excerpt.eachPart(part -> plain.write(part.bytes(), 0, part.length()));
         } while (hasNext() && !(excerpt.hasEvents() && plain.size() >= bytes));
+        // The 0 is the size of the part's compressed blocks, of which none is left.
         return new ArchiveCopy.Part(plain.toByteArray(), count, first, excerpt.key(), 0);
     }
 }

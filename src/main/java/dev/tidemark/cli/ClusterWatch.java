@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Asks a node for the status of its cluster, once or until a condition holds. Blocks. */
+/** Asks a node for the status of its cluster, once or until a condition holds. Blocking I/O. */
 final class ClusterWatch {
     private static final long PAUSE_MS = 300;
     private static final Set<String> TAKING_SHARDS = Set.of("serving", "joining");

@@ -58,7 +58,7 @@ public final class ClusterFormat implements FormatGate {
         node = own;
     }
 
-    /** Reads the format of the cluster's data from the tier. Blocks. */
+    /** Reads the format of the cluster's data from the tier. Blocking I/O. */
     int stored() throws IOException {
         ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (tier.list("cluster/").isEmpty()) {
@@ -97,7 +97,7 @@ public final class ClusterFormat implements FormatGate {
                                 : awaitOwners(format, checksLeft - 1, failure));
     }
 
-    /** Checks the nodes, and writes the markers. Blocks. */
+    /** Checks the nodes, and writes the markers. Blocking I/O. */
     private void mark(int format) throws IOException {
         ObjectStore tier = machine.store(StoreUrl.parse(tierUrl));
         if (FormatMark.of(tier) >= format) {

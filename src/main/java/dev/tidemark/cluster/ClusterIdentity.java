@@ -165,9 +165,15 @@ public final class ClusterIdentity {
     }
 
     /**
-     * Returns the {@link StoredFormat} that the cluster had from its beginning. No release that has run on this data is
-     * too old for that format, so the features that need it can be on by default. A new or restored cluster begins with
-     * {@link StoredFormat#LONG_FILES}. Any other has the value in its claims.
+     * Returns the {@link StoredFormat} that the cluster had from its beginning. It decides which features are on by
+     * default.
+     *
+     * <p>A feature that writes a newer format locks older releases out, so that an operator can't return to them. Such
+     * a feature is therefore on by default only if the cluster began with its format, and so never ran on those
+     * releases.
+     *
+     * <p>A new or restored cluster begins with {@link StoredFormat#LONG_FILES}, the newest format on which a default
+     * depends. Any other cluster has the value in its claims.
      */
     public int beganWith() {
         boolean isNew = claims.isEmpty() && (!hasInitMarker || isRestored);

@@ -6,9 +6,10 @@ import java.util.List;
  * The cluster's table as one node knows it, for operators.
  *
  * @param me id of that node
- * @param members the nodes of the cluster
- * @param unheardMs time since Redis last responded to that node; 0 while
- *     Redis responds in time
+ * @param shards number of the cluster's shards
+ * @param members the nodes of the cluster, including that node; not the members of a spread stream
+ * @param unheardMs time since Redis last responded to that node; 0 while Redis responds in time. The view may be out of
+ *     date by that much
  */
 record ClusterView(String me, int shards, List<NodeEntry> members, long unheardMs) {
     /**

@@ -463,7 +463,7 @@ public final class LocalShards implements ShardHost {
         return directories.trouble();
     }
 
-    /** Checks the disk, and removes unused directories if they are old or the disk is full. Blocks. */
+    /** Checks the disk, and removes unused directories if they are old or the disk is full. Blocking I/O. */
     public void checkDisk() {
         directories.checkDisk();
     }

@@ -124,7 +124,7 @@ public final class NodeAdmin implements ClusterAdmin {
                 .compose(view -> vertx.executeBlocking(() -> reportOf(view).json(), false));
     }
 
-    /** Builds this node's report. Blocks. */
+    /** Builds this node's report. Blocking I/O. */
     private NodeReport reportOf(ClusterView view) {
         Map<Integer, Health.Lags> shards = new TreeMap<>();
         served.forEach((shard, backend) -> shards.put(shard, backend.health().lags()));

@@ -4,7 +4,10 @@ import dev.tidemark.runtime.EventLoop;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 
-/** Probes the ports of silent nodes, and reports the results to {@link NodeLiveness}. Owned by the node's event loop. */
+/**
+ * Probes the ports of silent nodes, and reports the results to {@link NodeLiveness}. A node is <i>silent</i> if its
+ * heartbeats have stopped. If its port also refuses connections, its process has ended. Owned by the node's event loop.
+ */
 record Probes(NodeLiveness liveness, Probe probe, EventLoop loop, LongSupplier nowMs) {
     /**
      * Probes the nodes that have just fallen silent. Also probes the <i>sleepers</i>: dead nodes of an older version,

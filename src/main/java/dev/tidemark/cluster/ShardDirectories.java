@@ -79,7 +79,7 @@ final class ShardDirectories {
 
     /**
      * Checks the disk. Removes the directories that earlier servers have left, if they are old or the disk is full.
-     * Blocks.
+     * Blocking I/O.
      */
     void checkDisk() {
         disk.checkDisks();

@@ -40,7 +40,8 @@ public record Certificates(
     }
 
     /**
-     * Makes sure that the key belongs to the certificate. TLS itself finds that out only in each handshake. Blocks.
+     * Makes sure that the key belongs to the certificate. TLS itself finds that out only in each handshake. Blocking
+     * I/O.
      *
      * @throws IllegalStateException saying why the files can't be used
      */

@@ -97,7 +97,7 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
 
     /**
      * Checks a stream's archive for missing files. Returns true if the newest files were lost while the server was
-     * running. Blocks.
+     * running. Blocking I/O.
      *
      * @see Archive#quickCheck
      */

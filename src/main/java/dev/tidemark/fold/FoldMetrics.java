@@ -18,8 +18,11 @@ public final class FoldMetrics {
     /** Streams whose last cycle failed. */
     final Set<LiveStream> failing = ConcurrentHashMap.newKeySet();
 
+    /** Number of events that were archived. */
     public final LongAdder folded = new LongAdder();
+    /** Number of events that were trimmed from Redis. */
     public final LongAdder trimmed = new LongAdder();
+    /** Number of failed cycles. */
     public final LongAdder failures = new LongAdder();
 
     /** Streams whose last cycle failed. Costs nothing if there are none, however many streams there are. */

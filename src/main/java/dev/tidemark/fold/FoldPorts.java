@@ -14,8 +14,10 @@ import java.util.function.Function;
  *
  * @param archives returns the archive of a stream, always the same object for one generation; called on the stream's
  *     lane
- * @param safe nothing above this mark is trimmed
- * @param prunable no archive file with an event above this mark is removed
+ * @param bounds says how much of a live log retention wants to keep
+ * @param safe returns the position above which a stream's entries must stay in Redis, for example because the tier
+ *     still lacks them
+ * @param prunable returns a second such position, for the disk: no archive file with an event above it is removed
  */
 public record FoldPorts(
         FoldCallbacks keepers,

@@ -78,7 +78,7 @@ public final class StreamStore implements RecordStore, AdoptedKeyState.Store {
 
     /**
      * Checks a stream for missing files. Returns true if its folder has lost its newest files, or if the shared queue
-     * has lost events of the stream. Blocks.
+     * has lost events of the stream. Blocking I/O.
      */
     public boolean checkFiles(StreamRecord record) {
         StreamId stream = record.id();

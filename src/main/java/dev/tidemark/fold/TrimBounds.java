@@ -10,14 +10,14 @@ public interface TrimBounds {
     Bounds of(StreamSettings settings, long nowMs);
 
     /**
-     * The limits for one trim.
+     * The limits for one trim. Each is a maximum, so the one that keeps the fewest events decides.
      *
      * @param keepEvents number of newest events to keep; {@link Long#MAX_VALUE} for no bound
      * @param keepBytes payload bytes of newest events to keep; {@link Long#MAX_VALUE} for no bound
      * @param keepFrom position below which entries should go; {@link Position#ZERO} for no bound
      */
     record Bounds(long keepEvents, long keepBytes, Position keepFrom) {
-        /** The slack is one of this many parts of {@code keepEvents}. */
+        /** The divisor for {@link #slackEvents}: with 6,400 events to keep, the slack is 100. */
         private static final int STEPS = 64;
 
         /** Number of events by which a live log may be too long, where an exact trim would cost much more. */

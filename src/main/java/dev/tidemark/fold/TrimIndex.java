@@ -6,10 +6,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An index of the folded events that are still in the live log, so that the fold finds the position of a trim without
- * asking Redis. It has one <i>span</i> for each run of events. The spans are rows in one array to save memory, because
- * each event of a slow stream is its own span. Owned by the stream's lane.
+ * asking Redis. Owned by the stream's lane.
  *
- * <p>A <i>row</i> is here the four numbers of one span.
+ * <p>The index divides these events into <i>spans</i> of consecutive events, and knows only where each span ends. The
+ * fold ends a span after at most 64 events, and at the end of each chunk and of each archived slice. Older entries that
+ * it reads back from Redis become one span for each read. If there are too many spans, {@link #halve} merges
+ * neighbours.
+ *
+ * <p>Each event of a slow stream is its own span. To save memory, all spans share one array, in which a <i>row</i> is
+ * the four numbers of one span.
  */
 final class TrimIndex {
     private static final int SPANS_MAX = 512;

@@ -7,9 +7,10 @@ import java.util.List;
 /**
  * The response to a {@link Claim}.
  *
- * @param events one slice for each event, in the order of the request's ids, or else by id. An id that is listed twice
- *     comes twice
- * @param gone pending events that the stream no longer has, by id
- * @param next the first pending event that wasn't checked; zero if there is none
+ * @param events the events that the consumer has got, one slice for each. They are in the order of the request's ids,
+ *     or else by id. An id that is listed twice comes twice
+ * @param gone the ids of pending events that the stream no longer has, in rising order
+ * @param next the first pending event that wasn't checked, where the client's next claim continues;
+ *     {@link Position#ZERO} if all were checked
  */
 public record Claimed(List<Slice> events, List<Position> gone, Position next) {}

@@ -11,6 +11,7 @@ public record GroupId(StreamName stream, String name) {
         GroupLimits.checkName("group", name);
     }
 
+    /** The error for a request to this group if it doesn't exist. */
     public Problem absent() {
         return Problem.notFound("stream '" + stream + "' has no group '" + Problem.quote(name) + "'")
                 .with("group", name);

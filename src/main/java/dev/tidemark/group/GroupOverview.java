@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Finds the groups of all streams of a shard or a node, without waking a stream. Any event loop.
+ * Finds the groups of all streams of a shard or a node, without waking a stream. The caller gets names from
+ * {@code streams}, and passes each to {@code groups}. Any event loop.
  *
  * @param groups like {@link Groups#list}, but doesn't count as a use of the stream
  */
@@ -14,7 +15,10 @@ public record GroupOverview(Streams streams, Function<StreamName, Future<List<Gr
 
     /** The streams that may have groups. */
     public interface Streams {
-        /** The first names above {@code after} that have one of the prefixes, in order. Other streams cost nothing. */
+        /**
+         * The first names above {@code after} that have one of the prefixes, in order. Streams that never had a group
+         * aren't visited.
+         */
         List<StreamName> list(List<String> prefixes, String after, int limit);
     }
 }

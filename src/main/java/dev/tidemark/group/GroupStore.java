@@ -15,7 +15,10 @@ public interface GroupStore {
         return Future.succeededFuture();
     }
 
-    /** The error for a call while the shard may have another owner; null if this node certainly owns it. */
+    /**
+     * Returns null if this node certainly still owns the shard. If another node may have taken the shard over, returns
+     * the error for a read-only call, which would otherwise show an outdated state.
+     */
     default @Nullable Problem doubtOfOwner() {
         return null;
     }

@@ -17,6 +17,8 @@ public record PendingPage(Generation generation, List<Event> events, boolean mor
      *
      * @param consumer the consumer that received the event last
      * @param givenMs time of that delivery, Unix milliseconds
+     * @param idleMs time since that delivery; 0 for an event that is waiting, or that hasn't been delivered since it
+     *     was scheduled
      * @param dueInMs time until the event is due; 0 if it is, and -1 if it never will be
      * @param reason why the event is dead: the consumer's text, {@code rejected} or {@code max_deliveries}; otherwise
      *     empty

@@ -8,8 +8,10 @@ import org.jspecify.annotations.Nullable;
  * A request to release pending events from any consumer that has them. They then belong to {@link #NOBODY}, so that
  * they stay pending if their last consumer is removed.
  *
+ * @param cause decides what happens to each event's delivery count
  * @param deliveries a delivery count to set, which overrides the effect of the cause; null for none
- * @param forces true to also make listed events pending that the stream has, but that aren't pending
+ * @param forces decides about a listed event that the stream has, but that is neither pending nor dead: true makes it
+ *     pending, and false ignores it
  */
 public record Release(
         List<Position> ids, Cause cause, @Nullable Long deliveries, boolean forces) {
@@ -20,6 +22,7 @@ public record Release(
     public enum Cause {
         /** The work wasn't tried, so the delivery doesn't count. */
         UNTRIED,
+        /** The work was tried, and has failed. The delivery counts. */
         FAILED,
         /** The work can never succeed. The delivery count is set to its maximum. */
         HOPELESS
@@ -31,6 +34,7 @@ public record Release(
         ids = List.copyOf(ids);
     }
 
+    /** An event's delivery count after this release, given its count before. */
     public long deliveriesAfter(long before) {
         return deliveries != null
                 ? deliveries

@@ -4,7 +4,8 @@ import dev.tidemark.event.id.Position;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position after which a group continues.
+ * The position after which a group continues. It is given in one of two ways: as a client's text ({@link #of}), or as a
+ * position ({@link #at}).
  *
  * @param after {@code earliest}, {@code latest}, a cursor, an id, or a time that begins with its date. An id or a
  *     cursor that is ahead of the stream is refused

@@ -10,6 +10,7 @@ public enum State {
     DELAYED,
     /** The next take gets the event. */
     DUE,
+    /** The event is a dead letter, which the group no longer delivers. */
     DEAD,
     /**
      * In a group with {@code order_key}: the event has never been delivered, and may have to wait for earlier ones of

@@ -8,8 +8,9 @@ import java.util.List;
 /**
  * The response to a {@link Take}.
  *
- * @param events the due events by id, and then the new ones
- * @param deliveries for each event, how often it has been delivered, this time included
+ * @param events first the pending events that were due, in id order, and then the new ones
+ * @param deliveries one number for each event, in the same order, and not one for each slice: how often it has been
+ *     delivered, this time included
  * @param gaps the missing events that the group has passed with this take
  * @param more true if the next take may find something at once, although this one has no events: it had {@code max} 0,
  *     or a filter hasn't reached the stream's end yet

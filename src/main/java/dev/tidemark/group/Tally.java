@@ -1,8 +1,8 @@
 package dev.tidemark.group;
 
 /**
- * A group's counts of events since its creation. Events that a move skips aren't counted, and those that it repeats
- * count again.
+ * A group's counts of events since its creation. A client may move the group's position. Events that a move forward
+ * skips aren't counted, and those that a move back repeats count again.
  *
  * @param passed all events that the position has passed, including pending and dead ones
  * @param acknowledged acknowledged events, and the pending events of removed consumers

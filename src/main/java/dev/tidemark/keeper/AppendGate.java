@@ -9,9 +9,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A lock between a stream's appends and its expiry or deletion. Many appends may be in progress together, but none
  * while the gate is closed. Any thread.
+ *
+ * <p>The gate supports only one closing at a time. So a caller that closes it must hold the <i>lock of the stream's
+ * name</i>, with which the {@link StreamDirectory} runs the changes of one name in turn.
  */
 final class AppendGate {
 
+    /** Number of appends in progress. */
     private int appends;
 
     /** Completes when the gate opens again; null while it is open. */
@@ -19,7 +23,11 @@ final class AppendGate {
     /** Completes when the last append has left a closed gate. */
     private @Nullable Promise<Void> drained;
 
-    /** Runs an append once the gate is open. */
+    /**
+     * Runs an append once the gate is open.
+     *
+     * @param callers brings a waiting append back to its caller's event loop, because another thread may open the gate
+     */
     <T> Future<T> runAppend(CallerContext callers, Supplier<Future<T>> append) {
         Future<Void> opened = enter();
         return opened == null
@@ -27,6 +35,7 @@ final class AppendGate {
                 : callers.here(opened).compose(open -> runAppend(callers, append));
     }
 
+    /** Counts an append and returns null if the gate is open. Otherwise returns a future of the gate's opening. */
     private synchronized @Nullable Future<Void> enter() {
         if (closed != null) {
             return closed.future();

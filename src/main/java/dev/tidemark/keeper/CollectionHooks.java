@@ -6,6 +6,9 @@ import io.vertx.core.Future;
 /**
  * The calls from streams to a shard's collections. A <i>source</i> is a stream whose events a collection copies. Any
  * thread; futures complete on the caller's context.
+ *
+ * <p>A source must not vanish before its events are copied. So its expiry first asks {@link #delayOfExpiryMs}, and its
+ * deletion waits for {@link #beforeDeletion}.
  */
 public interface CollectionHooks {
     /** Reports that a stream may have new events. Called before the stream's writer gets its response. */

@@ -22,7 +22,8 @@ public interface FoldCallbacks {
     Future<Void> lost(LiveStream stream, Loss loss);
 
     /**
-     * Reports that files of the archive were lost, and that no stripe has an event left in a range.
+     * Reports that files of the archive were lost, and that the fold has found none of the events in {@code range}
+     * again. Readers then stop searching there. Called once for each stripe.
      *
      * @param lastOrdinal the stripe's highest ordinal in the archive
      */

@@ -18,7 +18,10 @@ public final class KeeperCounters {
 
     public final LongAdder appendedBytes = new LongAdder();
 
-    /** Events that arrived after their acceptance window, and were stored as late. */
+    /**
+     * Events that came too late to be sorted by their own time. They were <i>rescued</i>: not refused, but stored with
+     * the id of their arrival, and marked as late.
+     */
     public final LongAdder lateRescued = new LongAdder();
 
     /** Appends that have waited for room. */
@@ -27,12 +30,16 @@ public final class KeeperCounters {
     /** Times that a waiting append has found Redis full. */
     public final LongAdder redisWaits = new LongAdder();
 
-    /** Events of appends that were refused for the times that they claim. */
+    /**
+     * Events that were refused because of a timestamp that is too old, or too far in the future. One such event refuses
+     * its whole append, and all events of that append count.
+     */
     public final LongAdder timesRefused = new LongAdder();
 
     /** Foreign entries that were moved to quarantine. */
     public final LongAdder quarantined = new LongAdder();
 
+    /** The stripes that refuse appends because they can't resume, although Redis is connected. */
     public final StuckStripes stuck = new StuckStripes();
 
     /** Events that keepers have copied out of memory for {@link KeeperGroup#payloads}. */
@@ -53,6 +60,8 @@ public final class KeeperCounters {
     /** Counts a refused append. */
     public void refused(RefusalReason reason, long nowNs) {
         counted(reason).increment();
+        // Health reports only a lack of memory or disk, which hits all clients. The other reasons concern only a client
+        // that sends too much.
         if (reason.concernsAll()) {
             lastRefusals.put(reason.label(), new LastRefusal(reason.text(), nowNs));
         }

@@ -8,11 +8,15 @@ import org.jspecify.annotations.Nullable;
  * The calls of the {@link StreamDirectory} to a shard's keepers. Any thread; futures complete on the caller's context.
  */
 public interface Keepers {
+    /** Opens the stream's stripes: each keeper reads its stripe's end from archive and Redis, and can then append. */
     Future<Void> open(KeeperStream stream);
 
     /**
      * Completes when a request that found Redis full may be retried. Fails with {@code failure} if that has another
      * cause, or if {@code memory.append_wait} is over.
+     *
+     * @param failure the error that the request has got
+     * @param arrivedNs monotonic time of the request's arrival, from which its wait counts
      */
     Future<Void> awaitRoom(Throwable failure, long arrivedNs);
 

@@ -3,12 +3,15 @@ package dev.tidemark.read;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for a subscription: its starting point, and its treatment of gaps and of a slow subscriber.
+ * A request for a subscription: its starting point, and its treatment of gaps and of a slow subscriber. The starting
+ * point is {@code tail} if that is 0 or more, and otherwise {@code after}.
  *
- * @param after cursor or event id as sent, or {@code earliest} or {@code latest}; null with {@code tail}
- * @param tail number of newest events to begin with; -1 if the client didn't ask for that
- * @param view the events to see
- * @param closeOnGap true to close at a gap instead of going on after it
+ * @param after the client's text for the position after which to begin: a cursor or an event id. {@code earliest}
+ *     begins with the oldest event. {@code latest} and null begin after the newest one
+ * @param tail the number of the stream's newest events to deliver before new ones; -1 to begin at {@code after}
+ * @param view says if the subscriber gets only final events, or provisional ones too
+ * @param closeOnGap true to close the subscription where events are missing; false to report the gap, and continue
+ *     after it
  * @param slow the treatment of a subscriber that can't keep up
  */
 public record SubscribeRequest(@Nullable String after, int tail, View view, boolean closeOnGap, Slow slow) {

@@ -3,14 +3,18 @@ package dev.tidemark.read;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Position;
 
-/** A running subscription, held by its session. Used on the context that subscribed. */
+/**
+ * A running subscription, held by its <i>session</i>, the code that serves the client's connection. Used on the context
+ * that subscribed.
+ */
 public interface Subscription {
     /** A placeholder for the cursor of a subscription that hasn't found its stream. No client resumes from it. */
     Cursor NOWHERE = new Cursor(Seam.UNKNOWN.generation(), Position.ZERO);
 
-    /** Reports that the session has room for more events. */
+    /** Reports that the session's full connection has room again, so that the delivery can continue. */
     void drained();
 
+    /** Stops the delivery until {@link #resume}. The subscription keeps its position. */
     void pause();
 
     void resume();

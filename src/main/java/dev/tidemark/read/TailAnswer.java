@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The result of a tail read: a stream's newest events.
  *
  * @param events oldest first; the list isn't copied and must not change
- * @param complete true if these are exactly the newest min(n, available) events
+ * @param complete true if these are certainly the newest n events that the client asked for, or all events of a shorter
+ *     stream
  * @param behind number of entries in an adopted stream's Redis key that weren't read yet; 0 if there are none, or if
  *     the number is unknown
  * @param cursor the position after the newest of the events; the stream's end if there are none

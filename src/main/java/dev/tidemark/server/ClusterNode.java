@@ -81,10 +81,10 @@ public final class ClusterNode {
 
     /** The ports on which clients and other nodes reach this one, and the things that belong to those. */
     public interface Listeners {
-        /** Opens links to the listeners of other nodes. Blocks. */
+        /** Opens links to the listeners of other nodes. Blocking I/O. */
         Dialer dialer(ShardLocations locations);
 
-        /** Adds the metrics of the process. Blocks. */
+        /** Adds the metrics of the process. Blocking I/O. */
         default void measure(Scrape out) {}
 
         /** The reason why other nodes can't trust this one; empty if they can. */
@@ -218,7 +218,7 @@ public final class ClusterNode {
         return admission.admit(table, redis).map(node);
     }
 
-    /** Builds the parts that the listeners use. Blocks. */
+    /** Builds the parts that the listeners use. Blocking I/O. */
     private Parts newParts(Node node, Listeners listeners) {
         ClientMemory clients = machine.memory().clients;
         shards.checkDisk();

@@ -76,7 +76,7 @@ final class Edges {
     private final List<HttpEdge> edges = new CopyOnWriteArrayList<>();
     private final List<RespEdge> respEdges = new CopyOnWriteArrayList<>();
 
-    /** Checks the keys of TLS, and reads tokens and keys. Blocks. */
+    /** Checks the keys of TLS, and reads tokens and keys. Blocking I/O. */
     Edges(Vertx vertx, Configuration configuration, ClientMemory clients, Clock clock) {
         this(vertx, configuration, access(vertx, configuration, clock), clients, clock);
     }
@@ -240,7 +240,7 @@ final class Edges {
 
     /**
      * Reads tokens and certificates again if they have changed on disk. While certificate and key don't fit together, the old ones stay in
-     * force. Blocks.
+     * force. Blocking I/O.
      */
     private void reloadFiles() {
         access.reload();

@@ -43,7 +43,7 @@ final class NodeListeners implements ClusterNode.Listeners {
     private final @Nullable RespOptions resp;
     private volatile String untrusted = "";
 
-    /** Reads tokens and certificates. Blocks. */
+    /** Reads tokens and certificates. Blocking I/O. */
     NodeListeners(Machine machine, Configuration configuration, StartSteps steps) throws IOException {
         vertx = machine.vertx();
         this.configuration = configuration;

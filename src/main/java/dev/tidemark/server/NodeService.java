@@ -51,7 +51,7 @@ final class NodeService extends Service implements Network {
                 .compose(checked -> ShardWarmUp.run(vertx, configuration, name, clock));
     }
 
-    /** Blocks. */
+    /** Blocking I/O. */
     private NodeListeners newListeners() throws IOException {
         NodeListeners listeners = new NodeListeners(machine, configuration, steps);
         port = listeners.port();

@@ -21,7 +21,7 @@ public final class OfflineInit {
     private OfflineInit() {}
 
     /**
-     * Copies a single server's tier once. Returns a summary and the next step, as lines for people. Blocks.
+     * Copies a single server's tier once. Returns a summary and the next step, as lines for people. Blocking I/O.
      *
      * @param from a URL, or a directory
      * @throws ConfigurationException if the settings aren't a cluster's, or don't go with {@code from}

@@ -54,7 +54,7 @@ public final class OfflineRestore {
     private OfflineRestore() {}
 
     /**
-     * Writes everything that the backup has. Blocks.
+     * Writes everything that the backup has. Blocking I/O.
      *
      * @param directory made if it is missing
      * @param report gets each stream once it is written
@@ -118,7 +118,7 @@ public final class OfflineRestore {
 
     /**
      * Lets {@code expire_after} begin anew for the streams that aren't finished, after an accepted loss. Without that option, the gap at the
-     * backup's end has this effect. The shared queue of a tier stays as it is. Blocks.
+     * backup's end has this effect. The shared queue of a tier stays as it is. Blocking I/O.
      */
     public static void renewLifetimes(Path directory, long nowMs) throws IOException {
         visit(directory, (records, streams) -> {
@@ -137,8 +137,9 @@ public final class OfflineRestore {
     }
 
     /**
-     * Counts the restored streams that a server will delete at its start, because their {@code expire_at} or {@code expire_after} is over. A stream that isn't
-     * finished counts only with an accepted loss. Otherwise it may have had appends since the backup, so its time begins anew. Blocks.
+     * Counts the restored streams that a server will delete at its start, because their {@code expire_at} or
+     * {@code expire_after} is over. A stream that isn't finished counts only with an accepted loss. Otherwise it may
+     * have had appends since the backup, so its time begins anew. Blocking I/O.
      */
     public static long expired(Path directory, long nowMs) throws IOException {
         return count(directory, stream -> {
@@ -150,7 +151,7 @@ public final class OfflineRestore {
         });
     }
 
-    /** Counts the restored streams that lie only in the shared queue. Blocks. */
+    /** Counts the restored streams that lie only in the shared queue. Blocking I/O. */
     public static long young(Path directory) throws IOException {
         return count(directory, StreamOnDisk::isYoung);
     }

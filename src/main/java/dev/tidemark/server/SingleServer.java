@@ -49,7 +49,7 @@ final class SingleServer extends Service {
                                 .compose(shard -> serve(shard, edges, state.opened()))));
     }
 
-    /** Blocks. */
+    /** Blocking I/O. */
     private Edges newEdges() {
         FreePorts.check(configuration);
         return new Edges(vertx, configuration, clients, clock);

@@ -37,7 +37,7 @@ record StoppedQueue(List<StreamId> streams, Map<StreamId, ArchiveCount> bases, S
     static final StoppedQueue NONE = new StoppedQueue(List.of(), Map.of(), Set.of());
 
     /**
-     * Reads the rows from a temporary copy. Blocks.
+     * Reads the rows from a temporary copy. Blocking I/O.
      *
      * @param root {@code <data>/archive}
      * @param own the records of the queue's entries and of its index

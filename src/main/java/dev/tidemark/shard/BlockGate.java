@@ -12,12 +12,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Decides whether a shard may write packs and blocks. The first call begins their {@link StoredFormat}. Until the
- * format has begun, which an older node can prevent, events are written one by one. So no append waits for the format.
- * Any thread.
+ * Decides whether a shard may write packs and blocks. Any thread.
  *
- * <p>To <i>begin</i> a format is to store its marker, which locks older versions out. The gate is <i>open</i> from then
- * on.
+ * <p>Older releases can't read blocks. So a marker with their {@link StoredFormat} must be stored first, which locks
+ * those releases out. Storing it is called <i>beginning</i> the format. The first call of {@link #isOpen} starts that
+ * in the background, and the gate is <i>open</i> once it has succeeded.
+ *
+ * <p>Until then, events are written one by one, so no append waits for the marker. An attempt can fail, for example
+ * while an older node is running. A call after {@link #RETRY_MS} then starts another.
  */
 final class BlockGate {
     private static final Logger LOG = LoggerFactory.getLogger(BlockGate.class);
@@ -28,14 +30,18 @@ final class BlockGate {
     private final Machine machine;
     private final Context context;
     private final FormatGate formats;
+    /** True from the start of an attempt on. After a failure, it is cleared when the next attempt is allowed. */
     private final AtomicBoolean asked = new AtomicBoolean();
+    /** Released when the first attempt has ended, or when a fold has given up waiting for it. */
     private final CountDownLatch tried = new CountDownLatch(1);
+
     private volatile boolean open;
     /** True once a refusal was logged. Used only on {@link #context}. */
     private boolean reported;
 
     /**
-     * @param context the event loop on which the format is begun, because a fold's own thread may be waiting for that
+     * @param context the event loop that runs the attempts. A fold's thread can't run one, because it may be blocked in
+     *     {@link #isOpenSoon} until the attempt ends
      */
     BlockGate(Machine machine, Context context, FormatGate formats) {
         this.machine = machine;
@@ -67,6 +73,8 @@ final class BlockGate {
     }
 
     private void begin() {
+        // After the marker is stored, prepare() loads the compression library on a worker. Otherwise the first block
+        // would have to wait some milliseconds for that.
         formats.begin(StoredFormat.BLOCKS)
                 .compose(begun -> context.executeBlocking(Executors.callable(BlockWriter::prepare), false))
                 .onComplete(done -> {

@@ -26,7 +26,7 @@ public record CopiedQueue(int streams, List<StreamRecord> adopted) {
     public static final CopiedQueue NONE = new CopiedQueue(0, List.of());
 
     /**
-     * Fetches the queue and reads it. Blocks.
+     * Fetches the queue and reads it. Blocking I/O.
      *
      * @param scratch a directory that doesn't exist, and is removed again
      */

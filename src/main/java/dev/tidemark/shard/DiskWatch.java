@@ -216,7 +216,7 @@ public final class DiskWatch {
 
     /**
      * Free bytes on the disk of the archives beyond those that appends and folds need; negative if there are too few.
-     * Blocks.
+     * Blocking I/O.
      */
     public long spareBytes() throws IOException {
         return disks.of(archive).freeBytes() - archiveNeededBytes;

@@ -4,8 +4,8 @@ import io.vertx.core.Future;
 
 /**
  * The stop of a cluster's shard that no other node takes over. As on a single server, all events are uploaded, and a
- * marker in the tier records that. The next start then needs nothing from this Redis. An interim owner can save
- * nothing. Runs on the shard's context.
+ * marker in the tier records that. The next start then needs nothing from this Redis. An interim owner can't upload, so
+ * it uses the default methods, which do nothing. Runs on the shard's context.
  */
 public interface FinalStop {
     /**

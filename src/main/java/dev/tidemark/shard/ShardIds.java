@@ -145,7 +145,7 @@ public final class ShardIds {
     /** The shard's clock. It knows when the shard last ran, because that time is stored with the reservation. */
     public final RetentionClock retentionClock;
 
-    /** Gathers the evidence of how the previous owner ended, and builds the reservation from it. Blocks. */
+    /** Gathers the evidence of how the previous owner ended, and builds the reservation from it. Blocking I/O. */
     ShardIds(Machine machine, OpenedState opened, Store store, ShardOptions options, StartSteps steps) {
         boolean hasTier = options.tier() != null;
         vertx = machine.vertx();
@@ -328,7 +328,7 @@ public final class ShardIds {
 
     /**
      * Records that a new stream has no acknowledged event, and then writes the stream's record. So if a kill comes
-     * before the keys are created in Redis, the missing keys don't look like a loss. Blocks.
+     * before the keys are created in Redis, the missing keys don't look like a loss. Blocking I/O.
      */
     public void creating(StreamRecord stream, Runnable writeRecord) {
         for (int i = 0; i < stream.stripes() && stream.adoption() == null; i++) {
@@ -394,7 +394,7 @@ public final class ShardIds {
                 : store.redisRunId();
     }
 
-    /** Records in the data directory that the shard stopped cleanly, with everything folded. Blocks. */
+    /** Records in the data directory that the shard stopped cleanly, with everything folded. Blocking I/O. */
     public void writeStop(Collection<KeeperStream> streams) {
         // Events in an acceptance window stay in Redis, and only their stored acknowledgements would reveal a loss.
         acknowledged.force();

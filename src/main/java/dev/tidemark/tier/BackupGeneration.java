@@ -30,7 +30,7 @@ public record BackupGeneration(StreamRecord record, Stored object, List<Stored> 
         return StreamObjects.of(record.id()).folder();
     }
 
-    /** All generations of a name, the oldest first. Blocks. */
+    /** All generations of a name, the oldest first. Blocking I/O. */
     public static List<BackupGeneration> of(ObjectStore backup, StreamName name) throws IOException {
         return read(backup, records(backup.list(StreamObjects.folderOf(name)))).stream()
                 .filter(one -> one.record.id().name().equals(name))
@@ -50,7 +50,7 @@ public record BackupGeneration(StreamRecord record, Stored object, List<Stored> 
         return byFolder.values();
     }
 
-    /** The generations that have these {@link #records}, the oldest first. Blocks. */
+    /** The generations that have these {@link #records}, the oldest first. Blocking I/O. */
     public static List<BackupGeneration> read(ObjectStore backup, Collection<List<Stored>> records) throws IOException {
         List<BackupGeneration> all = new ArrayList<>();
         ParallelRequests.run(backup, records, ofOne -> readOne(backup, ofOne), found -> found.ifPresent(all::add));

@@ -26,7 +26,7 @@ public final class DeletedNames {
 
     /**
      * A message about the deleted streams that a restore leaves out, if there are any. Empty for a tier, which keeps no
-     * deleted streams. Blocks.
+     * deleted streams. Blocking I/O.
      */
     public static Optional<String> in(ObjectStore backup) throws IOException {
         if (!TierOwner.claims(backup).isEmpty()) {

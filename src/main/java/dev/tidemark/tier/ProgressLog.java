@@ -18,6 +18,9 @@ public final class ProgressLog {
         reportedNs = clock.monotonicNs();
     }
 
+    /**
+     * Reports that the work has advanced. {@code state} builds the line for the log, and is called only if one is due.
+     */
     public synchronized void moved(Supplier<String> state) {
         long now = clock.monotonicNs();
         if (now - reportedNs >= EVERY_NS) {

@@ -23,7 +23,7 @@ public record StoreProbe(List<String> missing, boolean isUsable) {
     }
 
     /**
-     * Runs the test. Blocks.
+     * Runs the test. Blocking I/O.
      *
      * @param id id of the data directory, so that servers don't disturb each other
      * @param data the data directory

@@ -49,7 +49,7 @@ public record Term(String claim, List<String> heirs) {
     }
 
     /**
-     * True if the tier has the claim of a later term, or of a rival with the same number. Blocks.
+     * True if the tier has the claim of a later term, or of a rival with the same number. Blocking I/O.
      *
      * @throws IOException if the tier is unreachable, or lacks the claim and so may lack later ones
      */
@@ -86,7 +86,7 @@ public record Term(String claim, List<String> heirs) {
     /**
      * Lists the claims, to confirm that the term isn't over. An owner's earlier writes to the tier count only if this
      * succeeds. A successor stores its claim first, and lists afterwards. So either this listing shows the successor,
-     * or the successor's listing shows those writes. Blocks.
+     * or the successor's listing shows those writes. Blocking I/O.
      *
      * @throws IOException also if the term is over
      */
@@ -105,7 +105,7 @@ public record Term(String claim, List<String> heirs) {
 
     /**
      * Stores a copy of the shard's id reservation, and removes the earlier copies. Any later owner finds the copy if
-     * this succeeds. Blocks.
+     * this succeeds. Blocking I/O.
      *
      * @param next makes the copy from the newest one
      * @param scratch a file that may be written and removed

@@ -6,13 +6,16 @@ import java.util.List;
 /**
  * The objects of all streams in a tier, as one listing found them.
  *
- * @param sameLiveLog true if all owners had the same live log, as those in a cluster have; see {@code SegmentChain.of}
+ * @param sameLiveLog true if all owners of the tier had the same live log, as those of a cluster's shard have. Their
+ *     segments then have the same events, so an earlier owner's segment may continue a later owner's
+ *     ({@code SegmentChain.of})
  */
 public record TierListing(List<ObjectStore.Stored> objects, boolean sameLiveLog) {
-    /** Lists a tier of any kind, without the segments that its next owner would leave out. Blocks. */
+    /** Lists a tier of any kind, without the segments that its next owner would leave out. Blocking I/O. */
     public static TierListing of(ObjectStore store) throws IOException {
         List<ObjectStore.Stored> claims = TierOwner.claims(store);
-        // Only a cluster's shard can have late segments of an earlier owner.
+        // Only the owners of a cluster's shard are "appointed". Only there can a segment be late: an earlier owner's
+        // upload that arrived after the next owner had listed the tier.
         if (!TierOwner.wasAppointed(claims)) {
             return of(store, false);
         }

@@ -16,7 +16,7 @@ import javax.net.ssl.TrustManagerFactory;
 final class TrustedCertificates {
     private TrustedCertificates() {}
 
-    /** Trusts the certificates in a PEM file, and no others. Blocks. */
+    /** Trusts the certificates in a PEM file, and no others. Blocking I/O. */
     static TrustManager[] trusting(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());

@@ -56,7 +56,7 @@ public final class CheckRules {
     private final Map<Integer, CheckedOrdinals> ordinals = new TreeMap<>();
 
     /** Number of findings of each kind in the current file. */
-    private final Map<Kind, Integer> alike = new EnumMap<>(Kind.class);
+    private final Map<Kind, Integer> findingsByKind = new EnumMap<>(Kind.class);
 
     /** Cycles of the files that can't be scanned at all. */
     private final Set<Integer> unusable = new HashSet<>();
@@ -64,11 +64,11 @@ public final class CheckRules {
     /**
      * The content cycles of all usable files. A waypoint that names any other predecessor reveals a file that is gone.
      */
-    private Set<Integer> there = Set.of();
+    private Set<Integer> usableCycles = Set.of();
 
     /** The totals of the pruned files. All files with a lower cycle than {@code pruned.cycle} were pruned. */
     private ArchiveTotals pruned = new ArchiveTotals();
-    /** The highest cycle in {@link #there}. */
+    /** The highest cycle in {@link #usableCycles}. */
     private int newest = RollFiles.NONE;
 
     /** The oldest event. */
@@ -118,7 +118,7 @@ public final class CheckRules {
      * True to suppress the finding that an event is later than the day or hour in the file's name. That finding is
      * reported at most once for each file.
      */
-    private boolean outOfRangeReported;
+    private boolean ignoresEventsOutOfRange;
 
     CheckRules(ArchiveFolder folder, VerifiedEnd verified, Consumer<Finding> findings) {
         this.folder = folder;
@@ -146,18 +146,18 @@ public final class CheckRules {
 
     /** Reports a finding in the current file. Beyond {@link #ALIKE_MAX} of one kind, findings are only counted. */
     private void reportHere(Kind kind, long excerpt, Position event, String what) {
-        if (alike.merge(kind, 1, Integer::sum) <= ALIKE_MAX) {
+        if (findingsByKind.merge(kind, 1, Integer::sum) <= ALIKE_MAX) {
             findings.accept(new Finding(kind, name(file.cycle()), excerpt, event, what));
         }
     }
 
     private void reportRest() {
-        alike.forEach((kind, count) -> {
+        findingsByKind.forEach((kind, count) -> {
             if (count > ALIKE_MAX) {
                 report(kind, file.cycle(), Position.ZERO, "and " + (count - ALIKE_MAX) + " more like it");
             }
         });
-        alike.clear();
+        findingsByKind.clear();
     }
 
     // ---- files
@@ -165,7 +165,8 @@ public final class CheckRules {
     /** Reports a file that can't be scanned at all. */
     void unusable(Start start, boolean isNewest) {
         // The newest file may be one that a killed server was just creating. That is no damage, if the file is later
-        // than the verified end, and no running server has published it.
+        // than the verified end. The excuse doesn't hold in a check by the running server, which looks only at what it
+        // has already fsynced and made visible to readers.
         boolean neverVerified = isNewest && verified.cycle() < start.cycle() && verified.by() != VerifiedEnd.By.SERVER;
         Kind kind = start.unreadable() ? Kind.UNREADABLE : neverVerified ? Kind.NOTE : Kind.DAMAGED;
         String more = neverVerified ? "; it was never proven to hold anything, and is made again" : "";
@@ -180,11 +181,15 @@ public final class CheckRules {
      * @param newestCycle the newest of these cycles; {@link RollFiles#NONE} if there is none
      */
     void files(Set<Integer> contents, int newestCycle) {
-        there = contents;
+        usableCycles = contents;
         newest = newestCycle;
     }
 
-    /** Finds the first excerpt of a file that may not have been fsynced. */
+    /**
+     * Finds an excerpt of a file before which everything was certainly fsynced, and returns its number. {@link #begin}
+     * gets two such bounds, which are found in different ways. Finding one reads the file, so it is done only if
+     * needed.
+     */
     interface Unforced {
         long first() throws IOException;
     }
@@ -193,8 +198,9 @@ public final class CheckRules {
      * Begins the check of a file.
      *
      * @param forBlocks true if the file was made for blocks
-     * @param unforced finds the first excerpt that may lack its fsync, judging by the distance from the file's end
-     * @param newestDay finds the start of a long file's newest day; 0 in another file
+     * @param unforced the bound from the file's end. The writer appends only a limited number of events between two
+     *     fsyncs, so only that many of the newest ones may lack their fsync
+     * @param newestDay the bound from the days: the first excerpt of a long file's newest day; 0 in another file
      */
     void begin(Start start, boolean forBlocks, Unforced unforced, Unforced newestDay) throws IOException {
         hasBlocks |= forBlocks;
@@ -202,7 +208,7 @@ public final class CheckRules {
         isDuplicateFile = before != RollFiles.NONE && before == start.content();
         // Don't report events that are later than the file's name if the wrong name is reported already, or if the file
         // may be long.
-        outOfRangeReported =
+        ignoresEventsOutOfRange =
                 start.cycle() != start.content() || (forBlocks && folder.rule().allowsLongFiles());
         firstUnverified = Long.MAX_VALUE;
         // Only the newest file of a stopped server can have an unverified end. If the marker of the last clean stop
@@ -259,12 +265,12 @@ public final class CheckRules {
         }
         reportRest();
         if (!isDuplicateFile) {
-            passed();
+            makeFilePrevious();
         }
     }
 
     /** Makes the current file the previous one. */
-    private void passed() {
+    private void makeFilePrevious() {
         before = file.content();
         beforeName = file.cycle();
     }
@@ -274,13 +280,13 @@ public final class CheckRules {
         hole = true;
         // Any number of excerpts may be missing. Use half of the maximum, so that later additions can't overflow.
         damagedSinceWaypoint = Long.MAX_VALUE / 2;
-        passed();
+        makeFilePrevious();
     }
 
     /** Compares the archive's end with the verified one. */
     void end() {
         if (last.isBefore(verified.last())) {
-            boolean fileGone = verified.cycle() != RollFiles.NONE && !there.contains(verified.cycle());
+            boolean fileGone = verified.cycle() != RollFiles.NONE && !usableCycles.contains(verified.cycle());
             String what = (fileGone ? missing(verified.cycle()) + ": " : "") + "the archive ends at " + id(last)
                     + "; W was " + id(verified.last())
                     + (verified.by() == VerifiedEnd.By.SERVER ? "" : " at the last clean stop");
@@ -360,8 +366,8 @@ public final class CheckRules {
             reportHere(Kind.REPEATED, number, id, "excerpt " + number + " is event " + id(id) + how);
             return;
         }
-        if (id.isAfter(folder.rule().last(file.cycle())) && !outOfRangeReported) {
-            outOfRangeReported = true;
+        if (id.isAfter(folder.rule().last(file.cycle())) && !ignoresEventsOutOfRange) {
+            ignoresEventsOutOfRange = true;
             String where = ", which belongs into " + name(folder.files().cycleOf(id));
             reportHere(Kind.SWAPPED, number, id, "excerpt " + number + " is event " + id(id) + where);
         }
@@ -461,7 +467,7 @@ public final class CheckRules {
         } else if (!continues && expected < pruned.cycle) {
             // The predecessor was pruned, so the two files needn't fit together.
             isPreviousSuspect = false;
-        } else if (!continues && expected != RollFiles.NONE && !there.contains(expected)) {
+        } else if (!continues && expected != RollFiles.NONE && !usableCycles.contains(expected)) {
             // The predecessor is missing, or unusable.
             report(Kind.MISSING, expected, last, missing(expected) + ": " + lostEvents);
         } else if (continues && waypoint.compareKey(last) == 0 && !isMiscounted(waypoint)) {

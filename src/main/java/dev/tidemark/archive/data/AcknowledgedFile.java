@@ -258,7 +258,7 @@ public final class AcknowledgedFile implements AutoCloseable {
         }
     }
 
-    /** Fsyncs the file, and first grows it if few slots are free. Blocks. */
+    /** Fsyncs the file, and first grows it if few slots are free. Blocking I/O. */
     public void force() {
         MappedByteBuffer[] all;
         synchronized (this) {

@@ -11,7 +11,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Finds the roll files that a closed queue should have, and that were moved away or deleted. Blocks. */
+/** Finds the roll files that a closed queue should have, and that were moved away or deleted. Blocking I/O. */
 final class AbsentFiles {
     private AbsentFiles() {}
 

@@ -7,11 +7,17 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
 import org.jspecify.annotations.Nullable;
 
-/** The folders of the streams that have rows in a shared queue. Calls block, unless noted. */
+/**
+ * A shared queue's access to the folders of its streams. The queue writes to a folder when it moves a young stream's
+ * recent part there. Calls block, unless noted.
+ */
 public interface Folders {
     /**
      * Creates a folder with these excerpts and fsyncs it, replacing any existing one. A failure leaves no folder,
      * unless {@link #remove} fails too.
+     *
+     * @param keyState the key state of an adopted stream; empty if there is none
+     * @return the archive of the new folder
      */
     @CanIgnoreReturnValue
     ArchiveAppender write(StreamRecord record, String keyState, byte[] excerpts);
@@ -29,7 +35,7 @@ public interface Folders {
     @Nullable
     ArchiveAppender find(StreamId stream);
 
-    /** The bounds of a stream's files, whether it has a folder or not. Doesn't block. */
+    /** The limits that decide when a stream begins a new roll file, whether it has a folder or not. Doesn't block. */
     default FileBounds bounds(StreamId stream) {
         return FileBounds.DAILY;
     }

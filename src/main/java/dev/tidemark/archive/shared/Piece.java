@@ -16,15 +16,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the excerpts of one fold of a young stream, which become one entry of the shared queue. They begin with a
  * waypoint. One thread.
+ *
+ * <p>The fold adds excerpts with {@link #events}, {@link #missing} and {@link #producers}. Then {@link #end} returns
+ * the bytes for the entry, and {@link #addTo} the stream's new summary.
+ *
+ * <p>A <i>cycle</i> is the number of a roll file's day or hour. A piece lies in no roll file of its stream. But its
+ * excerpts may move to the stream's folder later, so each is added with the cycle that the folder would use.
  */
 final class Piece {
     /** The archive's summary before this piece. */
     final Summary before;
 
     private final SmallArchive.Appender excerpts;
+    /** The cycle of the piece's first excerpt. */
     private final int firstCycle;
+    /** The piece's first event; {@link Position#ZERO} while it has none. */
     private Position first = Position.ZERO;
+    /** The highest end of the losses that the piece records; {@link Position#ZERO} while it records none. */
     private Position lostThrough = Position.ZERO;
+    /** The stream's finish, if that is the piece's last event; otherwise null. */
     private @Nullable Finish finish;
 
     Piece(Generation generation, Summary before, int firstCycle) {
@@ -44,11 +54,19 @@ final class Piece {
         finish = Finish.atEnd(slices);
     }
 
+    /**
+     * Adds a record for ordinals without events.
+     *
+     * @param lost true if their events are lost; false if the ordinals are void
+     * @param after the start of the gap that readers get for lost events, exclusive
+     * @param through the end of that gap, inclusive
+     */
     void missing(int cycle, OrdinalRange ordinals, boolean lost, Position after, Position through) {
         excerpts.missing(cycle, ordinals, lost, after, through);
         lostThrough = lost ? Position.max(lostThrough, through) : lostThrough;
     }
 
+    /** Adds a checkpoint with the remembered requests of producers. */
     void producers(int cycle, Map<Integer, List<StoredRequest>> requests) {
         excerpts.producers(cycle, requests);
     }

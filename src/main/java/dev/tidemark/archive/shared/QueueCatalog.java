@@ -130,7 +130,7 @@ public final class QueueCatalog implements YoungStreams {
         return rows.streams().isEmpty();
     }
 
-    /** Sorts the names, which {@link #namesFrom} needs. A start skips this for a large queue. Blocks. */
+    /** Sorts the names, which {@link #namesFrom} needs. A start skips this for a large queue. Blocking I/O. */
     public void sortNames() {
         rows.byName.sort();
     }

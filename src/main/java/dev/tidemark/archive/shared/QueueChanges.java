@@ -129,7 +129,8 @@ public final class QueueChanges {
     }
 
     /**
-     * Removes the entry of a deleted stream, if there is one. Call this before removing the folder's tombstone. Blocks.
+     * Removes the entry of a deleted stream, if there is one. Call this before removing the folder's tombstone.
+     * Blocking I/O.
      */
     public void removeWithFolder(StreamId stream) {
         if (queue.row(stream) != null) {
@@ -143,7 +144,7 @@ public final class QueueChanges {
 
     /**
      * Writes the tombstone that {@link #buryWithFolder} failed to write. Call this before deleting the folder's copy in
-     * the tier. Blocks.
+     * the tier. Blocking I/O.
      */
     public void finishBurying(StreamId stream) {
         Row row = queue.row(stream);
@@ -159,7 +160,7 @@ public final class QueueChanges {
 
     /**
      * Removes the partial folder that a failed move has left of a deleted stream. Call this before {@link #remove}.
-     * Blocks.
+     * Blocking I/O.
      */
     public void removeFailedMove(StreamId stream) {
         Row row = queue.row(stream);

@@ -30,7 +30,7 @@ public final class QueueInTier {
 
     /**
      * False if the tier has entries that this queue never had, as after a start from an older copy of the data
-     * directory. Blocks.
+     * directory. Blocking I/O.
      */
     public boolean continuesCopy() {
         return !queue.exists() || queue.log().continuesCopy();

@@ -82,7 +82,7 @@ public final class QueueUpkeep {
         return queue.hasLostEvents.getAndSet(false);
     }
 
-    /** Verifies the queue's files, so that lost ones are noticed. Blocks. */
+    /** Verifies the queue's files, so that lost ones are noticed. Blocking I/O. */
     public void verify() {
         long unused = queue.log().verify();
     }
@@ -107,7 +107,8 @@ public final class QueueUpkeep {
     }
 
     /**
-     * Requests a compaction for the sweep of an erasure. A compaction blanks the erased events that it copies. Blocks.
+     * Requests a compaction for the sweep of an erasure. A compaction blanks the erased events that it copies. Blocking
+     * I/O.
      */
     public void sweep() {
         sweepsAfter = queue.writer().locked(() -> {

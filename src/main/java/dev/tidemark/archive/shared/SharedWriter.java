@@ -168,7 +168,7 @@ final class SharedWriter {
         }
     }
 
-    /** Writes a change. Blocks. */
+    /** Writes a change. Blocking I/O. */
     void writeNow(Change change) {
         waiting.add(change);
         flush(change);
@@ -183,7 +183,7 @@ final class SharedWriter {
         }
     }
 
-    /** Writes all waiting changes, except the folds that wait for the next round. Blocks. */
+    /** Writes all waiting changes, except the folds that wait for the next round. Blocking I/O. */
     void flush() {
         // This change writes nothing. Once it is done, so are all that waited before it.
         Change last = Change.of("", 0, none -> null);

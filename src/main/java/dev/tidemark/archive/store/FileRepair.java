@@ -16,11 +16,12 @@ import java.util.List;
  * Copies a roll file, and replaces its unreadable excerpts with events from another source, such as the live log. One
  * thread.
  *
- * <p>The copy is used only if it is complete, because a partial repair would hide the rest of the gap. Complete means
- * that each waypoint, and the file's end, agree with the totals of the excerpts before them. Every excerpt keeps its
- * number, because readers cache numbers. If the events need fewer excerpts than the hole had, waypoints fill the rest.
- * For example, the excerpts 5 to 7 are unreadable, and their events fit into one block. The copy then has that block as
- * excerpt 5, and waypoints as 6 and 7.
+ * <p>A <i>hole</i> is a run of unreadable excerpts, which readers get as a gap. The copy is used only if it is
+ * complete. A partly filled hole would look intact, so readers would get no gap for the events that are still missing.
+ * Complete means that each waypoint, and the file's end, agree with the totals of the excerpts before them. Every
+ * excerpt keeps its number, because readers cache numbers. If the events need fewer excerpts than the hole had,
+ * waypoints fill the rest. For example, the excerpts 5 to 7 are unreadable, and their events fit into one block. The
+ * copy then has that block as excerpt 5, and waypoints as 6 and 7.
  */
 final class FileRepair {
     /** Receives the excerpts of the copy. */
@@ -39,7 +40,9 @@ final class FileRepair {
     private final ArchiveTotals totals = new ArchiveTotals();
 
     /**
-     * @param end the end of the file
+     * @param from reads the damaged file
+     * @param end the archive's totals at the end of that file. They name the file (its cycle), and have the number of
+     *     its excerpts and the counts that the copy must reach
      * @param spare events in rising order, among them the unreadable ones
      * @param blocks true if blocks may be written
      */
@@ -66,6 +69,7 @@ final class FileRepair {
                     return false;
                 }
                 to.write(next.bytes(), next.length());
+                // The 0 stands for the excerpt's end offset in the file, which the comparisons here don't use.
                 totals.read(next, 0);
             }
             at = found == Found.NOTHING ? from.jump(end.cycle, at, end.count) : at + 1;

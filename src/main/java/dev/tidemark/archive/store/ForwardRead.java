@@ -10,7 +10,9 @@ import dev.tidemark.event.id.Position;
  * crosses files and holes itself, because the queue library takes a hole for the end. The next file's first waypoint
  * shows if a file ended too early. One thread.
  *
- * <p>A <i>hole</i> is a run of unreadable excerpts. The queue library is Chronicle Queue.
+ * <p>A <i>hole</i> is a run of unreadable excerpts. The queue library is Chronicle Queue. The <i>lease</i> is this
+ * reader's access to the archive: a fixed list of the files, and a fixed end. The field {@code file} is an index into
+ * that list. The lease's <i>marks</i> are the archive's caches for finding the excerpt of a position.
  */
 final class ForwardRead {
     private final ReaderLease lease;
@@ -71,7 +73,9 @@ final class ForwardRead {
         boolean newest = lease.isNewest(file);
         // beforeNextFile is the event that the next file's waypoint names as its predecessor. It is null if that
         // waypoint is unreadable. It is also null in the newest file: the loop stops at that file's end, so a missing
-        // excerpt there is always damage.
+        // excerpt there is always damage. It is ZERO if the list ends with this file although it isn't the newest,
+        // because the newest file is gone. There is no waypoint to compare with then, and page.end() reports the
+        // missing rest.
         Position beforeNextFile = newest ? null : file + 1 < lease.files() ? lease.lastBefore(file + 1) : Position.ZERO;
         // The file has really ended if that event was seen, and no hole is pending. Otherwise the library may have
         // taken damage for the end.

@@ -9,6 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Remembers how far an archive reached before its newest files were lost. Immutable.
  *
+ * <p>An archive begins with {@link #recorded}, without totals. If it finds its files shortened, {@link #and} keeps the
+ * old end. The fold then archives the events again, or records them as lost. Once the archive has reached the old end,
+ * {@link #repaired} drops the totals.
+ *
  * @param totals the totals at that end; null if nothing was lost, or once the archive has reached that end again
  * @param ordinals the highest ordinal that was ever archived, by stripe; empty if nothing was ever lost
  * @param recordedThrough for an adopted stream, the end of a loss after its last event, from the stream's record. A

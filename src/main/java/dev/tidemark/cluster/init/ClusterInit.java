@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of {@code tidemark cluster init}, which copies a single server's tier, the <i>source</i>, into a new
- * cluster's tier, the <i>target</i>. The source is only read. Blocks. A run has these steps:
+ * cluster's tier, the <i>target</i>. The source is only read. Blocking I/O. A run has these steps:
  *
  * <ol>
  *   <li>List the source, and check that a cluster can have its streams.
@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
  * that number. Each shard's first claim gets the name of the source's last one, so the shard's owners continue with
  * higher numbers. A clean stop writes a claim too, whose content is a {@link StopMark}. That marker has the server's id
  * reservation, and a digest of where all archives end.
+ *
+ * <p>So there are two markers. In the code, {@code mark} is the source's {@code StopMark}, and {@code marker} is the
+ * target's {@code InitMarker}.
  */
 public final class ClusterInit {
     /** Maximum number of attempts to list a source, whose server may remove objects meanwhile. */
@@ -105,8 +108,9 @@ public final class ClusterInit {
         mirror.warnOfCollections(contents.streams().stream().map(TierContents.StoredStream::record));
         Map<StreamId, ArchiveCount> ends = new HashMap<>();
         StopMark mark = verifiedStopMarker(contents, ends);
-        // The state in which this run leaves the copy. Without a clean stop or --accept-loss, the run only copies ahead
-        // while the server still runs, and a later run finishes.
+        // The state in which this run leaves the copy. WHOLE follows a clean stop: no event is missing. WITH_GAP
+        // follows --accept-loss: the copy is finished too, but readers get a gap, because the server's last events may
+        // be missing. With COPYING, the run only copies ahead while the server still runs, and a later run finishes.
         State goal = mark != null ? State.WHOLE : options.acceptsLoss() ? State.WITH_GAP : State.COPYING;
 
         InitMarker marker = new InitMarker(
@@ -133,6 +137,7 @@ public final class ClusterInit {
             mirror.checkCopy(wanted);
             claimShards(contents.claim(), mark, ends);
             mirror.markFormat();
+            // Refuse to finish if the target no longer has this run's InitMarker, as when another run has begun.
             mirror.checkStill(marker);
             mirror.write(marker.in(goal));
         }
@@ -178,6 +183,8 @@ public final class ClusterInit {
                             : " is a backup, which doesn't tell where its streams end. Use the server's tier.url, or"
                                     + " restore the backup with `tidemark cluster restore`"));
         }
+        // The shared queue is listed like a stream, and may be copied. Check the other streams, and the adopted ones
+        // among the queue's young streams.
         List<StreamRecord> records = Stream.concat(
                         contents.streams().stream().map(TierContents.StoredStream::record), young.adopted().stream())
                 .filter(record -> !record.id().name().isShared())

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 /**
  * One run of {@code tidemark cluster restore}, which fills a new cluster's tier from a backup, for any number of
  * shards. The backup is only read. As in {@link ClusterInit}, objects keep their names below the folder of their shard,
- * and a new run continues where the last one ended. Blocks.
+ * and a new run continues where the last one ended. Blocking I/O.
  */
 public final class ClusterRestore {
     /**

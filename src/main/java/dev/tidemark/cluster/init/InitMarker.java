@@ -43,7 +43,7 @@ public record InitMarker(
         WITH_GAP
     }
 
-    /** Reads the marker that a listing has found. Blocks. */
+    /** Reads the marker that a listing has found. Blocking I/O. */
     public static InitMarker read(ObjectStore store, ObjectStore.Stored object) throws IOException {
         byte[] bytes = store.get(object.name(), 0, Math.toIntExact(object.bytes()));
         try {

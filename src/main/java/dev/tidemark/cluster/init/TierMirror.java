@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies objects into a new cluster's tier, the <i>target</i>, for one run of {@link ClusterInit} or
- * {@link ClusterRestore}. The <i>source</i> is a single server's tier or a backup. Blocks.
+ * {@link ClusterRestore}. The <i>source</i> is a single server's tier or a backup. Blocking I/O.
  *
  * <p>The caller first checks the target ({@link #readMarker}, {@link #checkTarget}), and writes an {@link InitMarker},
  * which keeps nodes from starting. {@link #run} then makes the shards' folders match a list of wanted objects. It skips

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #read} reads a page of the stream, and appends it to the buffer as <i>items</i>, in stream order. An
  *       item is a run of events to deliver, a gap, or a run of events that the group skips.
  *   <li>If the group has the setting {@code delay}, the items first wait in a second queue. {@link #admitDue} moves
- *       them on when the delay is over. In this class, <i>due</i> refers only to that delay.
+ *       them on when the delay is over. An item is then <i>due</i>. That isn't the glossary's sense, which is about
+ *       pending events: the group hasn't passed these events yet.
  *   <li>{@link #take} removes items from the front. The caller moves the group's position to the end of the last one.
  * </ol>
  *
@@ -72,8 +73,8 @@ final class ReadAhead {
      *       {@code on_gap: stop} stops before the notice, as before a gap. Other groups deliver it as an event.
      * </ul>
      *
-     * @param count number of events that the group's tally counts: as missed for a gap, or as filtered for skipped
-     *     events
+     * @param count number of events to add to the group's statistics, its <i>tally</i>: as missed for a gap, or as
+     *     filtered for skipped events
      * @param through the group's position after this section
      * @param ordinal the ordinal at that position; -1 if it isn't known
      */
@@ -184,8 +185,8 @@ final class ReadAhead {
 
     /**
      * True if another page wouldn't change the response to a take with these limits. Either the buffer fills the take,
-     * or later events couldn't be delivered anyway: they would follow an event that isn't due, or a gap that stops the
-     * group.
+     * or later events couldn't be delivered anyway: they would follow an event that still waits for the group's delay,
+     * or a gap that stops the group.
      *
      * @param stopsAtGap true if the group has {@code on_gap: stop}
      */
@@ -324,8 +325,9 @@ final class ReadAhead {
         while (!unplacedGaps.isEmpty() && unplacedGaps.element().from().isBefore(next.first())) {
             Gap gap = unplacedGaps.remove();
             // If the gap's size is unknown, the ordinals on both sides show it: between 10 and 14, three events are
-            // missing. That holds only if the ordinal before the gap is known, if the stream's ordinals rise with its
-            // ids, and if no other gap lies before the same event.
+            // missing. That needs three things. The ordinal before the gap is known. The stream's ordinals rise with
+            // its ids; source.lastOrdinal() is -1 if they don't, or if the stream isn't open. And no other gap lies
+            // before the same event.
             boolean countable = gap.events() == 0
                     && ordinal >= 0
                     && source.lastOrdinal() >= 0
@@ -380,7 +382,8 @@ final class ReadAhead {
 
     /**
      * Adds events, but skips those that are already scheduled. That happens after a move back, when the group reads
-     * pending events again. A scheduled event keeps its due time, so it must not be delivered as a new one.
+     * pending events again. A scheduled event keeps its own time, from {@code due_at} or a postponement, so it must not
+     * be delivered as a new one.
      */
     private void addUnscheduled(Slice all) {
         Chunk chunk = all.chunk();
@@ -520,9 +523,9 @@ final class ReadAhead {
     }
 
     /**
-     * The wall time at which an event's delay ends. The delay usually counts from the time in the id;
-     * {@link FirstSeenTimes} has the exception. An adopted stream's id may hold no time, and its event is then due at
-     * once.
+     * The wall time at which an event's delay ends. The delay usually counts from the time in the id. If that time is
+     * far ahead of the clock, as after the clock was set back, the delay counts from when the group first saw the event
+     * ({@link FirstSeenTimes}). An adopted stream's id may hold no time, and its event is then due at once.
      */
     private long dueMs(Position id) {
         return id.hasTime() ? group.firstSeen.sinceMs(id) + delayMs : 0;

@@ -23,7 +23,7 @@ public record NodeTrust(@Nullable Buffer ca) {
     private static final int HANDSHAKE_SECONDS = 3;
 
     /**
-     * Reads {@code cluster.ca}. Blocks.
+     * Reads {@code cluster.ca}. Blocking I/O.
      *
      * @throws IllegalStateException if the file has no certificate
      */

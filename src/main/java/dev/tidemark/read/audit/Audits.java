@@ -46,7 +46,10 @@ public final class Audits {
     private final Port port;
     private final Clock clock;
 
-    /** The share of time that reading one entry uses up under the rate limit. */
+    /**
+     * The pause that each entry costs, so that audits keep to this shard's part of {@link #ENTRIES_PER_SECOND}. It is
+     * 0.2 ms on a single server, and 0.8 ms with four shards.
+     */
     private final long entryNs;
 
     private final Map<StreamId, Seen> seen = new HashMap<>();
@@ -77,14 +80,17 @@ public final class Audits {
     /** The state of a stream at its last audit. */
     private record Seen(long appended, Position watermark) {}
 
-    /** @param servers number of servers that share {@link #ENTRIES_PER_SECOND}: the shards of a cluster, or 1 */
-    public Audits(Supplier<? extends Collection<? extends LiveStream>> streams, Port port, int servers, Clock clock) {
+    /**
+     * @param shards number of the cluster's shards, or 1 for a single server. Each shard runs its own audits, and gets
+     *     an equal part of {@link #ENTRIES_PER_SECOND}
+     */
+    public Audits(Supplier<? extends Collection<? extends LiveStream>> streams, Port port, int shards, Clock clock) {
         this.streams = streams;
         this.port = port;
         this.clock = clock;
         scanAtNs = clock.monotonicNs();
         nextAuditNs = scanAtNs - SAVED_NS;
-        entryNs = servers * 1_000_000_000L / ENTRIES_PER_SECOND;
+        entryNs = shards * 1_000_000_000L / ENTRIES_PER_SECOND;
     }
 
     /**

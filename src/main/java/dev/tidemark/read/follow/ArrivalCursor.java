@@ -14,9 +14,22 @@ import org.jspecify.annotations.Nullable;
  * this class holds the follower's position from there on. It also decides when the follower gets a {@code sealed}
  * notice, the message that events up to the frontier are final now. Owned by a {@link StreamSubscription}, on the
  * subscriber's loop.
+ *
+ * <p>The subscription uses this class as follows:
+ *
+ * <ol>
+ *   <li>It reads the <i>history</i>, the final events, with its {@code MergeRead}. Meanwhile {@link #now} is null.
+ *   <li>At the history's end, it calls {@link #after}, and stores the result in {@code now}.
+ *   <li>It moves {@code now} with each batch, and reports the batch to {@link #delivered}. It calls {@link #hasAll}
+ *       whenever no event is left to deliver.
+ *   <li>If the follower falls behind and returns to the history, the subscription sets {@code now} to null again.
+ * </ol>
  */
 final class ArrivalCursor {
-    /** The follower's position; null while the subscription doesn't follow in the order of arrival. */
+    /**
+     * The follower's position, which only the subscription sets; null while the subscription doesn't follow in the
+     * order of arrival.
+     */
     @Nullable
     ReaderPosition now;
 
@@ -26,12 +39,15 @@ final class ArrivalCursor {
     private final SealedNotices notices = new SealedNotices();
 
     /**
-     * Returns the position just after the events that {@code merge} has read. These events are final, so the follower
-     * needs no notice for them. Its lag is counted from {@code snapshot} on.
+     * Prepares the change from the history to the order of arrival, and returns the position just after the events that
+     * {@code merge} has read. Leaves {@link #now} to the caller, but changes two other things. The lag is counted from
+     * {@code snapshot} on. And the events of {@code merge} are recorded as needing no notice, because they were final
+     * when the follower got them.
      */
     ReaderPosition after(MergeRead merge, StreamSnapshot snapshot) {
         ordinal = snapshot.lastOrdinal();
         notices.knows(merge.cursor());
+        // Following by arrival needs one arrival floor for each stripe. A position without floors gets them as zero.
         return merge.readerPosition(merge.cursor()).withFloorsFor(snapshot);
     }
 
@@ -40,7 +56,7 @@ final class ArrivalCursor {
         ordinal = snapshot.lastOrdinal();
     }
 
-    /** Number of events since the follower left the history, or last had all of them. */
+    /** Number of events that the stream has gained since the last call of {@link #after} or {@link #hasAll}. */
     long lag(StreamSnapshot snapshot) {
         return snapshot.lastOrdinal() - ordinal;
     }

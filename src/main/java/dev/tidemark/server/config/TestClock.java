@@ -86,7 +86,7 @@ public final class TestClock implements Clock {
         return machine.monotonicNs();
     }
 
-    /** Reads the file, if there is one, and sets the clock if the file has changed. Blocks. */
+    /** Reads the file, if there is one, and sets the clock if the file has changed. Blocking I/O. */
     void reload() {
         String text;
         try {

@@ -14,7 +14,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The metrics of a shard's consumer groups. Also loads unused groups, because their consumers may be dead. Blocks. */
+/**
+ * The metrics of a shard's consumer groups. Also loads unused groups, because their consumers may be dead. Blocking
+ * I/O.
+ */
 final class GroupMetrics {
 
     /** Most groups with series of their own. Those that are furthest behind come first. */

@@ -65,7 +65,7 @@ public final class ProcessMetrics {
         registry.getPrometheusRegistry().register((Collector) () -> build);
     }
 
-    /** Adds the metrics of the process. Blocks. */
+    /** Adds the metrics of the process. Blocking I/O. */
     public void measure(Scrape out) {
         String appends = "Time from a whole append request to its acknowledgement";
         out.histogram("tidemark_append_seconds", appends, ofEdges(edge -> edge.metrics.liveAcks), "ack", "live");

@@ -22,7 +22,9 @@ import java.util.concurrent.CompletionException;
 record HeldJournal(LiveLogReader liveLog, StripeId journal, Position watermark) {
     private static final int PAGE_RECORDS = 64;
 
-    /** The newest records with {@code from <= id < before}. Fails if only the tier has the first of them. Blocks. */
+    /**
+     * The newest records with {@code from <= id < before}. Fails if only the tier has the first of them. Blocking I/O.
+     */
     ArchivePage readReverse(Position before, Position from, int eventsMax, int bytesMax) {
         // A record may be returned only if it adjoins the next newer one, so that no record is skipped unnoticed. For a
         // page that begins below the watermark, read that newer record first.

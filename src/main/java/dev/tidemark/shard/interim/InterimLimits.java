@@ -17,7 +17,10 @@ public final class InterimLimits {
                         + "' has a new owner, which hasn't got the archive from object storage yet; try again soon");
     }
 
-    /** True if no event is missing between an ordinal and a later event. */
+    /**
+     * True if no event is missing between an ordinal and a later event. Void ordinals, which the later event lists,
+     * aren't missing: event 8 follows the ordinal 5 if it lists 6 and 7.
+     */
     static boolean follows(long ordinal, Event next) {
         OrdinalSet known = OrdinalSet.through(ordinal);
         known.addAll(next.voided());

@@ -49,7 +49,7 @@ public record Evidence(
      *     were there
      */
     public record Reserved(@Nullable Reservation last, long highestMs, boolean isRestored) {
-        /** Reads the reservation. Blocks. */
+        /** Reads the reservation. Blocking I/O. */
         public static Reserved in(ReservationFile file) {
             Reservation last = file.read();
             return new Reserved(last, file.highestMs(), file.isRestored());

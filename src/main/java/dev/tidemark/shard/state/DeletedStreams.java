@@ -61,9 +61,14 @@ final class DeletedStreams {
     }
 
     /**
-     * Removes the deleted streams from a copy of the registry. Blocks.
+     * Finds the deleted streams that an older copy of Redis has brought back. Called at a start. Blocking I/O.
      *
-     * @return the listing with these streams as unfinished deletions
+     * @param registry a copy of the registry in Redis: each stream's name, and its record as text. This method removes
+     *     the deleted streams from the map, so that the caller doesn't take them for streams with a lost folder
+     * @param folders the streams that have a folder in the data directory
+     * @param young the streams in the shared queue, which need no folder
+     * @return {@code folders}, with those deleted streams added as unfinished deletions, so that the shard removes
+     *     their keys from Redis again
      */
     StreamRecords.Listing takeFrom(Map<String, String> registry, StreamRecords.Listing folders, YoungStreams young) {
         Set<StreamId> onDisk = Stream.concat(folders.streams().stream(), folders.unfinished().stream())

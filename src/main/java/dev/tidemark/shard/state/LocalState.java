@@ -185,7 +185,7 @@ public final class LocalState implements ShardState {
     /**
      * The positions for the keys of restored streams, if the operator has accepted the loss; otherwise empty. The keys
      * are needed because an opening treats a missing key as a loss. The positions lie above the old server's ids, and
-     * keep new ids there through any later start. Blocks.
+     * keep new ids there through any later start. Blocking I/O.
      */
     private static Map<StreamRecord, Position> accepted(
             DataDirectory data, StreamRecords.Listing folders, Archive archive, Clock clock) {

@@ -10,6 +10,7 @@ import dev.tidemark.shard.storage.Storage;
  * thread.
  */
 public interface ShardState extends ShardIds.Store {
+    /** The state as this start has found it, from which the shard is built. */
     OpenedState opened();
 
     /** The gate that locks older versions out of this state before a newer format is written. */

@@ -201,7 +201,7 @@ public final class TakeOver {
                 .compose(claims -> vertx.executeBlocking(() -> state(data, claiming, claims, formats)));
     }
 
-    /** Builds the shard's state from the results of the finished steps. Blocks. */
+    /** Builds the shard's state from the results of the finished steps. Blocking I/O. */
     private ShardState state(DataDirectory data, Claiming claiming, Evidence.Claims claims, FormatGate formats) {
         StreamRecords records = new StreamRecords(data.archive(), machine.disk());
         LiveLogParts live = claiming.live.result();
@@ -303,7 +303,7 @@ public final class TakeOver {
                 .anyMatch(record -> record.id().name().isShared());
     }
 
-    /** Opens the shard's shared queue in the data directory. Blocks. */
+    /** Opens the shard's shared queue in the data directory. Blocking I/O. */
     private SharedFiles.Opened queue(DataDirectory data) throws IOException {
         Executor ofOwner = task -> Objects.requireNonNull(writer).execute(task);
         return new SharedFiles(data, new StreamRecords(data.archive(), machine.disk()), archive(data))
@@ -709,7 +709,7 @@ public final class TakeOver {
 
     /**
      * Completes a restore: opens the shared queue, and writes the records that only Redis has. Tombstones among them
-     * are written too, and the running shard finishes those deletions later. Blocks.
+     * are written too, and the running shard finishes those deletions later. Blocking I/O.
      */
     private OpenedState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();

@@ -183,7 +183,7 @@ public class DiskStorage implements Storage {
         return Future.succeededFuture();
     }
 
-    /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocks. */
+    /** Handles a deleted stream's tombstone on disk, once its live log and archive are gone. Blocking I/O. */
     void settleTombstone(StreamId stream, int stripes) {
         young.queue().changes().removeWithFolder(stream);
         dependencies.opened().records().remove(stream);

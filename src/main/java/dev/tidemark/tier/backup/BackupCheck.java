@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a backup or a tier: reads all events, as readers would, and compares their number with the archive's own
- * count. Writes nothing. Blocks.
+ * count. Writes nothing. Blocking I/O.
  *
  * <p>For a spread stream, only events up to the <i>cut</i> count: the position up to which the backup has all members.
  */

@@ -34,7 +34,7 @@ record BackupMembers(BackupCut cut, List<Member> members, List<String> damage) {
         return record.fixed().spread() > 1 && record.membership() == null;
     }
 
-    /** Lists the members. Blocks. */
+    /** Lists the members. Blocking I/O. */
     static BackupMembers of(ObjectStore backup, StreamRecord whole) throws IOException {
         StreamId id = whole.id();
         List<Member> members = new ArrayList<>();

@@ -152,7 +152,7 @@ final class SegmentRetention {
         return FileRule.NONE;
     }
 
-    /** Reads the segment's foot for which {@link #expired} has returned {@link #UNDECIDED}. Blocks. */
+    /** Reads the segment's foot for which {@link #expired} has returned {@link #UNDECIDED}. Blocking I/O. */
     void readFoot(SegmentChain segments) throws IOException {
         SegmentChain.Part part = Objects.requireNonNull(unread);
         feet.keySet().retainAll(Set.copyOf(segments.parts()));

@@ -101,7 +101,7 @@ public final class Tier {
         return objects.newestUploaded;
     }
 
-    /** True if a shard's stream was deleted, and one of the {@link Tombstones} still shows that. Blocks. */
+    /** True if a shard's stream was deleted, and one of the {@link Tombstones} still shows that. Blocking I/O. */
     public boolean hasTombstone(StreamId stream) throws IOException {
         return objects.hasTombstone(stream);
     }

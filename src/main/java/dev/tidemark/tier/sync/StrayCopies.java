@@ -47,7 +47,7 @@ final class StrayCopies {
         return warning;
     }
 
-    /** Checks one suspect. Only one, so that uploads don't wait. Blocks. */
+    /** Checks one suspect. Only one, so that uploads don't wait. Blocking I/O. */
     void check() throws IOException {
         StreamObjects first = suspects.peek();
         if (first == null || clock.monotonicNs() - checkAtNs < 0) {

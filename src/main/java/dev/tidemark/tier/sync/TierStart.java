@@ -38,9 +38,10 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A new data directory is filled from the tier ({@link #fill}). The tier must be reachable for that.
- *   <li>A used data directory is compared with the tier, because its uploads must continue the tier's history. The
- *       start is refused if another server has owned the tier since ({@link #unlessOutdated}), or if the directory was
- *       replaced by an older copy of itself ({@link #unlessOlder}).
+ *   <li>A used data directory is compared with the tier, because its uploads must continue the tier's history. Two
+ *       checks can refuse the start. {@link #unlessOutdated} finds out if <i>another</i> server has owned the tier
+ *       since. {@link #unlessOlder} finds out if <i>this</i> server has uploaded more than the directory has, because
+ *       the directory was replaced by an older copy of itself.
  *   <li>Without a tier, the directory must not depend on one that it had ({@link #withoutTier}).
  * </ul>
  *
@@ -130,6 +131,7 @@ public final class TierStart {
                                 ? ", and the shared queue"
                                 : "");
             });
+            // The 0 is the shard epoch of a single server.
             StopMark mark = new TierOwner(store, data.id(), 0, data.path()).inherit(restore::hasAllOf);
             if (mark != null) {
                 data.reservation().inherit(mark.reservation());
@@ -158,10 +160,11 @@ public final class TierStart {
     }
 
     /**
-     * Refuses a data directory that another server has replaced as the tier's owner. If the tier is unreachable, the
-     * start continues.
+     * Refuses a data directory that once owned the tier, if another server has owned the tier since. The directory
+     * lacks that server's events and deletions. If the tier is unreachable, the start continues.
      */
     public static DataDirectory unlessOutdated(ObjectStore store, DataDirectory data) {
+        // The 0 is the shard epoch of a single server.
         TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
         try {
             // Lists the claims, which whyOutdated() needs.
@@ -190,14 +193,16 @@ public final class TierStart {
         try {
             // The first sign of an older copy: the tier's shared queue has entries that this directory never had.
             boolean isOlder = !queue.inTier().continuesCopy();
+            // The 0 is the shard epoch of a single server.
             TierOwner owner = new TierOwner(store, data.id(), 0, data.path());
             var unused = owner.listNewestClaim();
             // listNewestClaim() has listed the claims, from which the marker is read. Nothing was restored that could
             // be compared with the marker, so accept any.
             StopMark mark = owner.newestMark(any -> true);
-            // The second sign: this directory's id has uploaded an event that it lacks now, and whose id is at or above
-            // its reservation's limit. This copy of the directory can't have assigned such an id.
-            // That check needs a full listing. Skip it if the tier has the marker of this very directory's last stop.
+            // The second sign: this server has uploaded an event that the directory lacks now, and the event's time is
+            // at or above the directory's id reservation. This copy of the directory can't have assigned such an event
+            // id, so a later copy has. That check needs a full listing. Skip it if the tier has the marker of this very
+            // directory's last stop.
             if (!isOlder
                     && reserved != null
                     && (mark == null || !mark.reservation().equals(reservation))) {
@@ -231,13 +236,15 @@ public final class TierStart {
     /**
      * How far before a stream's last event a restore for a start begins; {@link Long#MAX_VALUE} for all events.
      *
-     * <p>Two kinds of archives need all events. If an adopted stream's Redis key is recreated, its old events become a
-     * stream of another name. And any entry of the shared queue may be the only one with some young stream's events.
+     * <p>Two kinds of archives need all events. If an adopted stream's Redis key is recreated, the stream's folder is
+     * renamed, and becomes a read-only stream. The tier's objects aren't renamed with it, so the folder must have the
+     * whole history. And any entry of the shared queue may be the only one with some young stream's events.
      */
     public static long neededMs(StreamRecord record, StreamSettings defaults) {
         if (record.id().generation().isAdopted() || record.id().name().isShared()) {
             return Long.MAX_VALUE;
         }
+        // The stream's own settings replace the server's defaults. The other defaults are adjusted if they conflict.
         return Restore.neededMs(defaults.givingWayTo(record.settings()));
     }
 }

@@ -157,7 +157,7 @@ public final class TierStop {
     }
 
     /**
-     * Builds a marker, but only if the tier has everything. Blocks.
+     * Builds a marker, but only if the tier has everything. Blocking I/O.
      *
      * @param tierHas true if the tier has a stream up to a position
      */

@@ -132,7 +132,7 @@ public final class TierSync {
 
         /**
          * True if older files were removed from a folder. Readers may then need the tier's copy, and the uploader must
-         * find out for them where that copy begins. Blocks.
+         * find out for them where that copy begins. Blocking I/O.
          */
         boolean isPruned(StreamId folder);
 
@@ -148,7 +148,7 @@ public final class TierSync {
         @Nullable
         LiveStream wake(StreamId stream);
 
-        /** Makes sure that the shared queue records a deletion, if it has the stream. Blocks. */
+        /** Makes sure that the shared queue records a deletion, if it has the stream. Blocking I/O. */
         void buryInQueue(StreamId stream);
 
         /** The shared queue, if there is one. */
@@ -156,7 +156,7 @@ public final class TierSync {
 
         /**
          * False if the tier's shared queue has entries that this shard never had. The data directory is then an older
-         * copy of the one that has uploaded them. Blocks.
+         * copy of the one that has uploaded them. Blocking I/O.
          */
         boolean continuesQueue();
 
@@ -180,7 +180,7 @@ public final class TierSync {
         /** True if the previous owner stopped with everything folded. */
         boolean wasAllFolded();
 
-        /** True if the archive accounts for every event that is known to be acknowledged. Blocks. */
+        /** True if the archive accounts for every event that is known to be acknowledged. Blocking I/O. */
         boolean hasAllAcknowledged(LiveStream stream);
     }
 
