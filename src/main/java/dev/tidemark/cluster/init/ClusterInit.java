@@ -195,8 +195,7 @@ public final class ClusterInit {
                 "a cluster has no adopted streams; export and delete these first: ");
         TierMirror.refuse(
                 records,
-                record -> record.settings().containsKey(Setting.SPREAD)
-                        || record.id().name().isShared(),
+                record -> record.settings().containsKey(Setting.SPREAD),
                 "streams of a newer format can't be copied: ");
     }
 
