@@ -163,14 +163,34 @@ final class KeyReader {
     /** True if new entries reuse the ids of lost entries. Such entries can't continue this history. */
     private boolean reusesLostIds(AdoptedStream stream, PollResult result, SourceKey response) {
         boolean wentBack = !result.entries().isEmpty() && response.last().isBefore(stream.progress.owed());
-        return wentBack || !announced(stream, result).stream().allMatch(this::isTooLarge);
+        return wentBack || !announced(stream, result, response).stream().allMatch(this::isTooLarge);
     }
 
     /** The entries that lie within a loss which was reported to readers, such as an entry that was too large before a restart. */
-    private static List<SourceEntry> announced(AdoptedStream stream, PollResult result) {
+    private List<SourceEntry> announced(AdoptedStream stream, PollResult result, SourceKey response) {
         return result.entries().stream()
                 .takeWhile(entry -> !entry.id().isAfter(stream.progress.reached()))
+                .filter(entry -> !endsArchivedLoss(stream, result, response, entry))
                 .toList();
+    }
+
+    /**
+     * True if a loss only ends at this entry, which isn't lost itself. A loss ends at an entry if no id is free before that entry; see {@link
+     * PolledBatch}. A kill can leave the loss in the archive without the entry, which must then be taken again.
+     */
+    private boolean endsArchivedLoss(AdoptedStream stream, PollResult result, SourceKey response, SourceEntry entry) {
+        Anchor anchor = result.readPosition().anchor();
+        // The key still has the anchor, or an older entry of this history.
+        boolean isSameKey = response.page().entries().size() > result.entries().size() || response.older() != null;
+        // Redis's counter has an ordinal left for the entry. That isn't so if the loss has counted the entry itself.
+        boolean isUncounted =
+                response.counts() && result.readPosition().next() == EntryCount.plus(stream.progress.ordinal(), 1);
+        return anchor != null
+                && isSameKey
+                && isUncounted
+                && entry.id().equals(anchor.id().next())
+                && entry.id().equals(stream.progress.reached())
+                && !isTooLarge(entry);
     }
 
     private Future<Boolean> startAnew(AdoptedStream stream) {
@@ -230,7 +250,7 @@ final class KeyReader {
         stream.isKeyAbsent = false;
         stream.read(page.entries());
         result.entries().stream().filter(this::isTooLarge).forEach(entry -> refuse(stream, entry));
-        List<SourceEntry> announced = announced(stream, result);
+        List<SourceEntry> announced = announced(stream, result, response);
         if (!announced.isEmpty()) {
             stream.readPosition =
                     ReadPosition.after(Anchor.of(announced.get(announced.size() - 1)), stream.progress.ordinal());

@@ -29,7 +29,8 @@ class AdoptionSimulationTest {
         "27010108880, a rule finds an empty key",
         "27010109404, entries follow an unread key before a kill",
         "27010115335, a fold ends exactly at the note before a kill",
-        "27010115808, a deletion before the adoption hides a later one"
+        "27010115808, a deletion before the adoption hides a later one",
+        "27010206735, a kill leaves a loss in the archive without the entry at its end"
     })
     void aRareHistoryIsWhole(long seed, String history) {
         assertDoesNotThrow(() -> new AdoptionSimulation(seed).run(Simulation.STEPS), history);

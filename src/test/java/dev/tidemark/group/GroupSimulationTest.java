@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
-import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -92,14 +91,16 @@ class GroupSimulationTest {
     @Test
     void aPauseHoldsAndNoDiscardedJobComes() {
         int seeds = Seed.count(120);
-        List<GroupSimulation> runs = LongStream.range(FIRST, FIRST + seeds)
-                .mapToObj(seed -> run(
-                        seed,
-                        new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, seed % 4 > 0).withOperator(seed)))
-                .toList();
-        assertTrue(
-                seeds == 1 || runs.stream().mapToInt(one -> one.takesInPauses).sum() > seeds);
-        assertTrue(seeds == 1 || runs.stream().mapToInt(one -> one.discarded).sum() > seeds);
+        long takesInPauses = 0;
+        long discarded = 0;
+        for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+            GroupSimulation one = run(
+                    seed, new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, seed % 4 > 0).withOperator(seed));
+            takesInPauses += one.takesInPauses;
+            discarded += one.discarded;
+        }
+        assertTrue(seeds == 1 || takesInPauses > seeds);
+        assertTrue(seeds == 1 || discarded > seeds);
     }
 
     /** In this seed, a retried dead letter waits for a postponed event, and fills {@code max_pending}. */
