@@ -199,12 +199,17 @@ class FoldCycle {
                 IntStream.range(0, fold.stream.stripes()).boxed().toList();
         List<Loss> lost =
                 stripes.stream().flatMap(s -> fold.notFound(s).stream()).toList();
+        // A record must lie just before the end of its loss, or readers would miss it. If a loss ends above the old W,
+        // events may come before that end. The keeper lists such a loss until an ordinary fold archives it.
+        List<Loss> records = lost.stream()
+                .filter(loss -> !loss.through().isAfter(fold.lostFilesEnd()))
+                .toList();
         return report(fold, lost).compose(reported -> {
-            lost.forEach(loss -> append(fold, loss));
+            records.forEach(loss -> append(fold, loss));
             fold.archive.force();
             // W stays where it is, because only records of losses were written.
             fold.archive.publish(nothing.from());
-            fold.searched(lost);
+            fold.searched(records);
             // Let each keeper know, so that readers stop looking for events in that range.
             return Future.all(stripes.stream()
                             .map(s -> keepers.nothingIsLeft(

@@ -278,7 +278,7 @@ final class SliceCheck {
         Loss known = isLost && !fold.isRefolding() ? memory.losses().withAnyOf(ordinals) : null;
         // `from` is the earliest possible start: that of the known loss, or the archive's end at this stream's first
         // fold.
-        Position from = known == null ? fold.startWatermark() : known.from();
+        Position from = known == null ? fold.startWatermark() : memory.losses().startOf(ordinals);
         // `end` is an end that readers may already have, so that the record must not go beyond it; MAX if there is
         // none. That is the end of the known loss. Or, without a window, it is memory's floor if the hole ends just
         // before memory's first event, because readers of the live log were given that end.

@@ -3,6 +3,7 @@ package dev.tidemark.fold;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.stream.FoldStatus;
@@ -260,24 +261,24 @@ final class StreamFold {
             there.addAll(slice.chunk().voided(slice.from()));
             there.add(slice.chunk().ordinal(slice.from()));
         }
-        // The gap ends at the old W. It ends at least just after the last archived event, so that a reader at that
-        // event gets the gap too.
-        Position end = Position.max(refoldThrough, archive.readableThrough().next());
-        // If the stripe's opening has found a loss at the end, it has skipped one ordinal for it, the free ordinal. A
-        // missing range with that ordinal stands for that loss too, so its gap must reach that loss's end.
-        Position withFree = Position.max(end, memory.losses().through());
+        // The stripe's opening may have found a loss that reaches further. Some of the missing ordinals may be of that
+        // loss, so the gap must reach its end.
+        Position end = memory.losses().ofAcknowledged().stream().map(Gap::to).reduce(lostFilesEnd(), Position::max);
         // verifiedOrdinal() is the highest ordinal that the archive had before the files were lost.
         return there.missingThrough(archive.verifiedOrdinal(stripe)).stream()
-                .map(range -> new Loss(
-                        stripe,
-                        startWatermark,
-                        range.contains(memory.losses().freeOrdinal()) ? withFree : end,
-                        range,
-                        Loss.Kind.HOLE))
+                .map(range -> new Loss(stripe, startWatermark, end, range, Loss.Kind.HOLE))
                 .toList();
     }
 
-    /** Ends the search for the events of lost files. The events that weren't found are now archived as {@code lost}. */
+    /**
+     * The end of the gap that lost files leave: the old W. It lies at least just after the last archived event, so that
+     * a reader at that event gets the gap too.
+     */
+    Position lostFilesEnd() {
+        return Position.max(refoldThrough, archive.readableThrough().next());
+    }
+
+    /** Ends the search for the events of lost files. The archive now has a record of each of {@code lost}. */
     void searched(List<Loss> lost) {
         lost.forEach(loss -> accounted.get(loss.stripe()).add(loss.ordinals()));
         archivedOrdinal = countArchived();

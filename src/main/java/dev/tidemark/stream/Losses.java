@@ -92,14 +92,19 @@ public record Losses(List<Loss> all) {
 
     /** The first loss of acknowledged events that has one of these ordinals; null if there is none. */
     public @Nullable Loss withAnyOf(OrdinalRange ordinals) {
-        for (Loss loss : all) {
-            if (!loss.isUnread()
-                    && (loss.ordinals().contains(ordinals.first())
-                            || ordinals.contains(loss.ordinals().first()))) {
-                return loss;
-            }
-        }
-        return null;
+        return allWithAnyOf(ordinals).findFirst().orElse(null);
+    }
+
+    /** The earliest start of the losses of acknowledged events that have one of these ordinals; {@link Position#MAX} if there is none. */
+    public Position startOf(OrdinalRange ordinals) {
+        return allWithAnyOf(ordinals).map(Loss::from).reduce(Position.MAX, Position::min);
+    }
+
+    private Stream<Loss> allWithAnyOf(OrdinalRange ordinals) {
+        return all.stream()
+                .filter(loss -> !loss.isUnread()
+                        && (loss.ordinals().contains(ordinals.first())
+                                || ordinals.contains(loss.ordinals().first())));
     }
 
     /** The ordinal that the {@link Loss.Kind#END} of a stripe has left free; 0 if there is none. */

@@ -55,7 +55,8 @@ class PipelineSimulationTest {
         "27010100756, a clock that was set back jumps ahead",
         "27010104285, a start finds a loss that ends at W",
         "27010109166, a clock can't be true at a start and is then set back",
-        "27010114423, the record of a refused append goes with a file"
+        "27010114423, the record of a refused append goes with a file",
+        "27010213143, files are lost while a loss above W waits for its record"
     })
     void aRareHistoryIsWhole(long seed, String history) {
         assertDoesNotThrow(() -> new PipelineSimulation(seed).run(Simulation.STEPS), history);
