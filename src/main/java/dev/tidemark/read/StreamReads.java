@@ -416,16 +416,25 @@ public final class StreamReads implements Reads, Audits.Port {
 
     @Override
     public Future<StreamAudit> audit(StreamName name) {
+        // An unused stream may close while it is counted. One more opening suffices, because it then stays open for a
+        // while.
         return useAndRead(
                 name,
-                source -> source.open()
-                        .compose(opened -> opened
-                                ? source.onWorker(() -> {
-                                    source.archive().open();
-                                    return source;
-                                })
-                                : Future.failedFuture(source.unreachable()))
-                        .compose(ready -> audit(ready, AUDIT_PAGES_ASKED)));
+                source -> openForAudit(source)
+                        .compose(opened -> audit(source, AUDIT_PAGES_ASKED)
+                                .recover(failure -> source.snapshot().isOpen()
+                                        ? Future.failedFuture(failure)
+                                        : openForAudit(source).compose(again -> audit(source, AUDIT_PAGES_ASKED)))));
+    }
+
+    private static Future<StreamSource> openForAudit(StreamSource source) {
+        return source.open()
+                .compose(opened -> opened
+                        ? source.onWorker(() -> {
+                            source.archive().open();
+                            return source;
+                        })
+                        : Future.failedFuture(source.unreachable()));
     }
 
     @Override

@@ -50,6 +50,12 @@ class AgingFleetTest {
         play(world, kind, settings, scene -> new AgingFleet(scene).run(25));
     }
 
+    /** In this seed, a stream closes between its opening and its audit. */
+    @Test
+    void anAuditOpensItsStreamAgain() throws Exception {
+        eventsStayAsLongAsTheirLimitsSay(27_010_200_074L);
+    }
+
     /** Archives an event of 400 bytes at noon of each day, and ends on the last of them. */
     private static List<String> days(ShardScene s, int count) throws IOException {
         List<String> events = new ArrayList<>();
