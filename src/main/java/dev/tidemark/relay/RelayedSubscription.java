@@ -180,7 +180,8 @@ final class RelayedSubscription implements Subscription {
         if (mark == null
                 && news != null
                 && (catchUp == null || !catchUp.isBusy())
-                && hasPassedErased(of.start.seam())) {
+                && hasPassedErased(of.start.seam())
+                && knowsEnd(of, news)) {
             mark = news.ring().markOf(at);
             inStep = false;
         }
@@ -202,6 +203,15 @@ final class RelayedSubscription implements Subscription {
         return state == State.FOLLOWING
                 || ((erased == null || !at.position().isBefore(erased.highest()))
                         && (seam.missingMembers().isEmpty() || !at.position().isBefore(seam.frontier())));
+    }
+
+    /**
+     * True if the ring can show when the subscriber has caught up. A start's seam without live events may be that of a
+     * stream which couldn't be opened, and then lacks the stream's end. Until the relay has a newer response, only the
+     * subscriber's own read can find that end.
+     */
+    private boolean knowsEnd(Begun of, Relay.RelayState news) {
+        return state == State.FOLLOWING || of.start.seam().liveEvents() > 0 || news.call() > of.relayCalls;
     }
 
     private boolean acceptsEvents() {

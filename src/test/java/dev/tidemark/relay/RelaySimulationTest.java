@@ -1,5 +1,6 @@
 package dev.tidemark.relay;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -55,6 +56,12 @@ class RelaySimulationTest {
                 said.keySet().containsAll(List.of("events", "caughtUp", "fellBehind", "gap", "closed")),
                 said::toString);
         assertEquals(kind == Kind.STRIPED || kind == Kind.WINDOWED, said.containsKey("sealed"));
+    }
+
+    /** In this seed, a subscription starts while its stream can't be opened, and the relay lacks the newest event. */
+    @Test
+    void aStartWithoutTheLiveLogDoesNotCatchUpEarly() {
+        assertDoesNotThrow(() -> run(Kind.ROBBED, 27_010_200_731L, upstream -> upstream));
     }
 
     @Test
