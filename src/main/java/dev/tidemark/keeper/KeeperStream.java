@@ -77,7 +77,7 @@ public final class KeeperStream implements LiveStream {
         public volatile boolean isUsed;
 
         /**
-         * The largest N of a read of the newest N events, since the keeper last checked. It tells the keeper how many
+         * The largest N of a read of the newest N events, since the keeper last checked. It shows the keeper how many
          * events to keep in memory.
          */
         public volatile int readDepth;
