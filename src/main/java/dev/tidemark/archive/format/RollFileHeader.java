@@ -23,6 +23,7 @@ import java.util.List;
  *     0x40      offset of the last excerpt
  *     0x48      that offset again (high 32 bits), with the excerpt's number (low 32 bits)
  *     0x87      index spacing
+ *     0x98      offset of the index's first level
  *     0xb0      number of the excerpt that gets the next index entry
  *   0xc8      first level of the index: head, capacity, count
  *     0xf0      the offsets of up to 4,096 pages, 8 bytes each; 0 for a page that doesn't exist
@@ -64,6 +65,8 @@ public final class RollFileHeader {
     /** Number of entries in a full index. The library accepts no excerpt beyond them. */
     public static final long INDEX_ENTRIES_MAX = (long) PAGES_MAX * PAGE_ENTRIES;
 
+    /** The header's field with the offset of the index's first level. */
+    private static final int FIRST_LEVEL_AT = 0x98;
     /** Offset of the list of pages in the index's first level. */
     private static final int PAGES_AT = 0xf0;
     /** No excerpt begins below this position: the first level of the index and its first page come before. */
@@ -226,7 +229,7 @@ public final class RollFileHeader {
                 || !isKnown(LAST_INDEX_END, KNOWN.length)) {
             return Verdict.UNKNOWN;
         }
-        return isInside(start.getLong(WRITE_POSITION_AT)) && isIndexSound() ? Verdict.GOOD : Verdict.BAD;
+        return pointsOutside() ? Verdict.BAD : Verdict.GOOD;
     }
 
     private boolean hasType() {
@@ -244,22 +247,29 @@ public final class RollFileHeader {
     }
 
     /**
-     * True if all offsets in the index lie inside the file. The library follows them unchecked, and takes an offset
-     * beyond the end as a sign that the file is that large.
+     * True if an offset in the header or the index lies outside the file. The library follows them unchecked, and takes
+     * an offset beyond the end as a sign that the file is that large. That may exhaust the heap.
      */
-    private boolean isIndexSound() throws IOException {
+    public boolean pointsOutside() throws IOException {
+        // Another version of the library may have its fields elsewhere.
+        if (!isKnown(0, WRITE_POSITION_AT) || !isKnown(FIRST_LEVEL_AT + 8, LAST_INDEX_AT)) {
+            return false;
+        }
+        if (!isInside(start.getLong(WRITE_POSITION_AT)) || !isInside(start.getLong(FIRST_LEVEL_AT))) {
+            return true;
+        }
         for (int page = 0; page < pages.length; page++) {
             if (!isInside(pages[page])) {
-                return false;
+                return true;
             }
             ByteBuffer ofPage = offsets(page);
             for (int at = 0; at + 8 <= ofPage.limit(); at += 8) {
                 if (!isInside(ofPage.getLong(at))) {
-                    return false;
+                    return true;
                 }
             }
         }
-        return true;
+        return false;
     }
 
     private boolean isInside(long address) {

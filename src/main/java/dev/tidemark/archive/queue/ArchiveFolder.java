@@ -9,6 +9,7 @@ import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -170,6 +171,30 @@ public final class ArchiveFolder {
             }
         }
         return hasChanged;
+    }
+
+    /**
+     * False if the queue library must not seek in a file or append to it, because an offset {@link
+     * RollFileHeader#pointsOutside points outside} the file. This finds damage that has happened since {@link #tidy}. A
+     * long file is repaired first.
+     */
+    public boolean hasSafeOffsets(int cycle) {
+        if (!pointsOutside(cycle)) {
+            return true;
+        }
+        // An append may have extended the file during the first check, so repeat it while none is running.
+        synchronized (framing) {
+            return !pointsOutside(cycle) || (repairFrames(cycle) && !pointsOutside(cycle));
+        }
+    }
+
+    private boolean pointsOutside(int cycle) {
+        try (FileChannel channel = FileChannel.open(file(cycle))) {
+            return new RollFileHeader(channel).pointsOutside();
+        } catch (IOException e) {
+            // The caller's own use of the file will report this error.
+            return false;
+        }
     }
 
     /** Runs a {@link FrameRepair}. True if that has changed the file. After a failure, readers report the damage as it is. */

@@ -164,7 +164,7 @@ public final class OpenQueue {
     }
 
     public void giveBack(RollFileReader reader) {
-        reader.excerpt().trim();
+        reader.reset();
         if (spare.size() < SPARE_READERS_MAX) {
             spare.addFirst(reader);
         } else {

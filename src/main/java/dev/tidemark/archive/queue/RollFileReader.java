@@ -33,6 +33,11 @@ public final class RollFileReader extends ExcerptReader {
     /** The file that was read last, known to belong to this stream. */
     private int trusted = RollFiles.NONE;
 
+    /** The file whose offsets were checked last, since this reader was borrowed. */
+    private int checked = RollFiles.NONE;
+    /** The result of that check. */
+    private boolean isSafe;
+
     /** The library's index of the excerpt that the tailer reads next; -1 if unknown. */
     private long next = -1;
 
@@ -93,10 +98,25 @@ public final class RollFileReader extends ExcerptReader {
         return end - start - excerpt.length() >= Integer.BYTES;
     }
 
+    /** True if the library may use a file's index. The check reads the whole index, so its result is remembered. */
+    private boolean maySeek(int cycle) {
+        if (cycle != checked) {
+            isSafe = folder.hasSafeOffsets(cycle);
+            checked = cycle;
+        }
+        return isSafe;
+    }
+
+    /** Prepares this reader for its next user. A file may be damaged at any time, so each user checks it again. */
+    void reset() {
+        excerpt.trim();
+        checked = RollFiles.NONE;
+    }
+
     private Found tryRead(int cycle, long index) {
         enter();
         try {
-            return read(index);
+            return next == index || maySeek(cycle) ? read(index) : Found.NOTHING;
         } catch (Throwable t) {
             close();
             throwUnlessDamage(cycle, t);
@@ -163,7 +183,7 @@ public final class RollFileReader extends ExcerptReader {
         enter();
         try {
             next = -1;
-            return question.getAsLong();
+            return maySeek(cycle) ? question.getAsLong() : -1;
         } catch (Throwable t) {
             close();
             throwUnlessDamage(cycle, t);

@@ -300,6 +300,11 @@ final class SliceWriter {
         if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
             throw DiskReserve.refusal(reserveBytes, folder.toString());
         }
+        // The queue library uses the newest file's header also when it ends that file.
+        if (appended.cycle != RollFiles.NONE && !folder.hasSafeOffsets(appended.cycle)) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.DAMAGED, folder.file(appended.cycle) + " has a damaged header or index");
+        }
         boolean rolls = cycle != appended.cycle;
         if (rolls) {
             archive.faults().rolled(files.stream());

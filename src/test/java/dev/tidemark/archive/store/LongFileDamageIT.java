@@ -7,6 +7,7 @@ import static dev.tidemark.archive.Sample.DAY_MS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -151,6 +153,51 @@ class LongFileDamageIT {
             }
             Disk.deleteTree(root);
         }
+    }
+
+    /** The offsets of the last excerpt, of the index, of its first page, and in the first, third and an unused slot. */
+    static Stream<Arguments> offsets() {
+        return LongStream.of(0x40, 0x98, 0xf0, 0x8110, 0x8120, 0x8910)
+                .boxed()
+                .flatMap(at -> Stream.of(Arguments.of(at, true), Arguments.of(at, false)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("offsets")
+    void anOffsetThatLeavesAnOpenFileCostsNothing(long at, boolean isNewest) throws IOException {
+        Path root = directory.resolve("open");
+        List<Place> places = write(root, new Random(at), isNewest);
+
+        tryDamage(root, places, isNewest, Moment.WHILE_OPEN, at + 6, 5);
+    }
+
+    @ParameterizedTest
+    @MethodSource("offsets")
+    void anOffsetThatLeavesAnOpenDailyFileCostsOnlyThatFile(long at, boolean isNewest) {
+        bounds = FileBounds.DAILY;
+        Path root = directory.resolve("daily");
+        StreamArchive archive = files.open(root);
+        for (int i = 0; i < 120; i++) {
+            events.addAll(Sample.run(i / 40 * DAY_MS + i, i + 1, 1));
+            fold(archive, events.subList(i, i + 1));
+        }
+        assertEquals(events.size(), readAll(archive).events().count());
+        Position end = archive.verify();
+        int day = isNewest ? 2 : 1;
+        Set<Position> mayLose = new HashSet<>();
+        events.subList(day * 40, day * 40 + 40).forEach(event -> mayLose.add(event.id()));
+
+        ArchiveFiles.write(ArchiveFiles.file(root, day), at + 6, new byte[] {0x20});
+
+        assertCostsOnly(mayLose, archive, end);
+        // The fold appends again what the archive has lost, as far as the live log has it.
+        events.addAll(Sample.run(2 * DAY_MS + 500, events.size() + 1, 1));
+        if (isNewest) {
+            assertThrows(ArchiveException.class, () -> fold(archive, events.subList(120, 121)));
+            assertEquals(events.get(79).id(), archive.verify());
+        }
+        fold(archive, events.subList(isNewest ? 80 : 120, 121));
+        assertCostsOnly(isNewest ? Set.of() : mayLose, archive, archive.verify());
     }
 
     /** Leaves out the holes at the ends of the roll files, which take most of the time. */
