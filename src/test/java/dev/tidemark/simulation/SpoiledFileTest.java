@@ -8,6 +8,7 @@ import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -15,6 +16,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SpoiledFileTest {
     static LongStream seeds() {
         return Seed.range(Seed.count(12));
+    }
+
+    /** The end of the shared queue is lost with a stream's creation, and a compaction follows. */
+    @Test
+    void aCopyOfTheDirectoryBringsBackAStreamThatTheQueueLost() throws Exception {
+        noFileSpoilsAnother(27010200646L);
     }
 
     @ParameterizedTest(name = "-Dtidemark.seed={0}")
