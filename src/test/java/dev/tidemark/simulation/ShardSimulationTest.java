@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,10 +45,11 @@ class ShardSimulationTest {
         check(Seed.range(Seed.count(SEEDS)).toArray());
     }
 
+    /** Always takes the same seeds, because so few others may miss a rare race by chance. */
     @Test
     @Slow
     void theSeedsMeetEachFeatureAndFault() throws Exception {
-        check(Seed.range(MEETING_ALL).toArray());
+        check(LongStream.range(0, MEETING_ALL).toArray());
     }
 
     private static void check(long[] seeds) throws Exception {
