@@ -9,9 +9,11 @@ import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /** One request with a producer to many streams, on a server that has just started: to new streams, and to stored ones. */
 record FirstAppends(CompareOptions options) {
@@ -23,26 +25,30 @@ record FirstAppends(CompareOptions options) {
         return Math.max(1, options.streams() / 2);
     }
 
+    private record Seconds(double creating, double first, double next) {}
+
+    /** @param builds the last one is the base of the ratios, and runs again as the control */
     String run(Map<String, Tidemark.Start> builds) throws IOException, InterruptedException {
         Events events = options.payload();
+        String base = List.copyOf(builds.keySet()).get(builds.size() - 1);
+        Map<String, Tidemark.Start> sides = new LinkedHashMap<>(builds);
+        sides.put("control: " + base + " again", Objects.requireNonNull(builds.get(base)));
+        InTurns<String, Seconds> turns = InTurns.measure(
+                options.rounds(), sides.keySet(), side -> turn(Objects.requireNonNull(sides.get(side)), events));
+
         Table table = new Table("side", "new streams, s", "stored streams, s", "of new streams", "the next request, s");
-        for (Map.Entry<String, Tidemark.Start> build : builds.entrySet()) {
-            Tidemark server = Tidemark.start(build.getValue());
-            try {
-                double creating = append(server, events, 1);
-                fill(server, events);
-                server.terminate(Duration.ofMinutes(2));
-                server = server.restart(build.getValue());
-                double first = append(server, events, 2);
-                table.row(
-                        build.getKey(),
-                        shown(creating),
-                        shown(first),
-                        shown(first / creating),
-                        shown(append(server, events, 3)));
-            } finally {
-                server.close();
-            }
+        for (String side : sides.keySet()) {
+            table.row(
+                    side,
+                    shown(turns.median(side, Seconds::creating)),
+                    shown(turns.median(side, Seconds::first))
+                            + (side.equals(base)
+                                    ? ""
+                                    : ": "
+                                            + turns.ratios(side, base, Seconds::first)
+                                                    .shown()),
+                    shown(turns.median(side, turn -> turn.first() / turn.creating())),
+                    shown(turns.median(side, Seconds::next)));
         }
         if (options.peers().contains("redis")) {
             try (RedisServer server = QuietStreams.inRedis(options, streams(), BATCH * BATCHES);
@@ -60,6 +66,19 @@ record FirstAppends(CompareOptions options) {
         }
         return "One `POST /v1/events` with a producer to " + streams() + " streams. A stored stream has "
                 + BATCH * BATCHES + " entries in Redis.\n\n" + table;
+    }
+
+    private Seconds turn(Tidemark.Start start, Events events) throws IOException, InterruptedException {
+        Tidemark server = Tidemark.start(start);
+        try {
+            double creating = append(server, events, 1);
+            fill(server, events);
+            server.terminate(Duration.ofMinutes(2));
+            server = server.restart(start);
+            return new Seconds(creating, append(server, events, 2), append(server, events, 3));
+        } finally {
+            server.close();
+        }
     }
 
     private static String shown(double number) {
