@@ -154,6 +154,9 @@ public final class LocalShards implements ShardHost {
          */
         private Future<Void> prepared = Future.succeededFuture();
 
+        /** The removal of the shard's other directories, which follows the start. The stop ends only after it. */
+        private Future<?> cleanedUp = Future.succeededFuture();
+
         private boolean started;
         /**
          * Number of calls of {@link #prepare} for this server. A shard may be offered again, which repeats the
@@ -399,8 +402,9 @@ public final class LocalShards implements ShardHost {
                         tierFailedAtNs.remove(number);
                         serve(number, shard.server);
                         // removeOthers() deletes all of the shard's directories but this one. So it must end before a
-                        // successor creates its directory.
-                        directories.removeOthers(shard.data).onComplete(removed -> prepareSuccessor(number, shard));
+                        // successor or the shard's next server creates its directory.
+                        shard.cleanedUp = directories.removeOthers(shard.data);
+                        shard.cleanedUp.onComplete(removed -> prepareSuccessor(number, shard));
                         LOG.info(
                                 "shard {} is here, epoch {}, after {} ms{}",
                                 number,
@@ -539,7 +543,8 @@ public final class LocalShards implements ShardHost {
                 stopped.eventually(() -> vertx.undeploy(shard.deploymentID()))
                         .compose(ended -> handedOver && released.succeeded()
                                 ? directories.remove(shard.data)
-                                : Future.succeededFuture()));
+                                : Future.succeededFuture())
+                        .eventually(() -> shard.cleanedUp));
         Deployed successor = successors.get(number);
         if (successor != null && shard.isReplaced) {
             // The successor must wait for this stop, because its start removes the shard's other directories. It is
