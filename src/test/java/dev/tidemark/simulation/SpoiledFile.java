@@ -89,7 +89,6 @@ final class SpoiledFile {
             world.check(!isWhole, "%s, and the server refuses it", fault);
             if (hasCompacted && isGoneFromQueue(file)) {
                 recoverFrom(whole);
-                uploaded.keySet().retainAll(events.keySet());
             } else {
                 world.note("a spoiled file is put back");
                 whole.putBack(server.directory(), file);
