@@ -10,7 +10,7 @@
 name: tidemark-cluster
 
 x-tidemark: &tidemark
-  image: tidemark:0.5.0
+  image: tidemark:0.6.0
   build:
     context: ../..
     dockerfile: packaging/Containerfile
