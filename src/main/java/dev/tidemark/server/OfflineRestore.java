@@ -8,7 +8,6 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
@@ -44,9 +43,8 @@ import java.util.stream.Stream;
  * a gap for the events that may have been lost since the backup, unless the operator has accepted that loss.
  */
 public final class OfflineRestore {
-    /** Everything that an interrupted restore leaves in the directory. */
-    private static final Set<String> LEFT_BEHIND = Set.of(
-            "lock", "id", "archive", SharedFiles.NEW_DATA, LongFiles.BY_DEFAULT, DataDirectory.UNFINISHED_ARCHIVE);
+    /** The markers that an interrupted restore leaves in the directory. */
+    private static final Set<String> LEFT_BEHIND = Set.of(SharedFiles.NEW_DATA, LongFiles.BY_DEFAULT);
 
     /** Limits that every stored event keeps, whatever the server had. */
     private static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
@@ -226,9 +224,8 @@ public final class OfflineRestore {
     }
 
     private static void mustBeEmpty(Path directory) throws IOException {
-        for (Path entry : Disk.entries(directory)) {
-            boolean ours = LEFT_BEHIND.contains(String.valueOf(entry.getFileName()));
-            if (!ours || (entry.endsWith("archive") && !Disk.entries(entry).isEmpty())) {
+        for (Path entry : DataDirectory.usedEntries(directory)) {
+            if (!LEFT_BEHIND.contains(String.valueOf(entry.getFileName()))) {
                 throw new ConfigurationException(directory + " isn't empty: it has " + entry.getFileName()
                         + "; a backup is restored into a new directory");
             }

@@ -195,7 +195,12 @@ class RestartScriptsTest {
             s.append("buried", "1");
             s.append("replaced", "1");
             StreamRecord buried = s.kept("buried").record();
-            s.stopAndStart();
+            s.runUntil(
+                    "the tier has both streams",
+                    () -> s.objects("s/").keySet().stream()
+                                    .filter(name -> name.endsWith(".seg"))
+                                    .count()
+                            == 2);
             Map<String, byte[]> old = new TreeMap<>(s.objects("s/"));
             BooleanSupplier areGone = () -> old.keySet().stream().noneMatch(s.world.bucket::containsKey);
             s.delete("buried");

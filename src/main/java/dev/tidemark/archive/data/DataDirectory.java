@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
@@ -37,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
-    /** The folder that {@link #fillArchive} writes to, and that an interrupted call leaves behind. */
+    /** The folder that an interrupted restore of a release up to 0.5.0 leaves behind. */
     public static final String UNFINISHED_ARCHIVE = "archive.part";
 
     /** Beginning of the names of files on their way to the tier. A number and {@code .part} follow. */
@@ -114,7 +113,9 @@ public final class DataDirectory implements AutoCloseable {
             PrivateFiles.tighten(path, List.of(LOCK, ID, RESERVATION, ARCHIVE, REDIS));
             tryArchive(path);
             removeUnfinished(path);
-            data = new DataDirectory(path, lockFile, id(path));
+            IdFile id = id(path);
+            settleFill(path);
+            data = new DataDirectory(path, lockFile, id);
             return data;
         } catch (IOException e) {
             throw unusable(path, e);
@@ -145,6 +146,29 @@ public final class DataDirectory implements AutoCloseable {
                 Files.deleteIfExists(file);
             }
         }
+    }
+
+    /** Undoes or completes an {@link ArchiveFill}, and then admits older releases again. */
+    private static void settleFill(Path path) throws IOException {
+        new ArchiveFill(path.resolve(ARCHIVE)).settle();
+        markFilling(path, false);
+    }
+
+    private static void markFilling(Path path, boolean isFilling) throws IOException {
+        IdFile present = id(path);
+        if (present.isFilling() != isFilling) {
+            new IdFile(present.id(), present.format(), isFilling).write(path.resolve(ID));
+        }
+    }
+
+    /** The entries of a directory, without those that {@link #open} and an interrupted {@link #fillArchive} leave. */
+    public static List<Path> usedEntries(Path directory) throws IOException {
+        Set<String> unused = Set.of(LOCK, ID, ID + ".tmp", UNFINISHED_ARCHIVE);
+        boolean isEmpty = new ArchiveFill(directory.resolve(ARCHIVE)).isEmpty();
+        return Disk.entries(directory).stream()
+                .filter(entry -> !unused.contains(String.valueOf(entry.getFileName())))
+                .filter(entry -> !(isEmpty && entry.endsWith(ARCHIVE)))
+                .toList();
     }
 
     private static Refused unusable(Path directory, IOException e) {
@@ -195,6 +219,9 @@ public final class DataDirectory implements AutoCloseable {
         }
         if (HELD.contains(path)) {
             throw usedHere(path);
+        }
+        if (!new ArchiveFill(path.resolve(ARCHIVE)).isSettled()) {
+            throw new Refused(false, "a restore into the data directory " + path + " hasn't finished", null);
         }
         try {
             // Throws if the directory has a newer format.
@@ -288,7 +315,7 @@ public final class DataDirectory implements AutoCloseable {
     public synchronized void mark(int format) throws IOException {
         IdFile present = IdFile.read(path.resolve(ID));
         if (present == null || present.format() < format) {
-            new IdFile(id, format).write(path.resolve(ID));
+            new IdFile(id, format, present != null && present.isFilling()).write(path.resolve(ID));
             this.format = format;
             LOG.info(
                     "the data directory has format {} from now on; versions that don't know it refuse to start here",
@@ -352,21 +379,13 @@ public final class DataDirectory implements AutoCloseable {
         void write(Path directory) throws IOException;
     }
 
-    /**
-     * Fills the empty archive folder of a new data directory. The archives are written to another folder, which is then
-     * renamed. So a kill leaves all of them or none.
-     */
+    /** Fills the empty archive folder of a new data directory. A failure or a kill leaves all archives or none. */
     public void fillArchive(Archives archives) throws IOException {
-        Path unfinished = path().resolve(UNFINISHED_ARCHIVE);
-        Disk.deleteTree(unfinished);
-        Disk.createDirectories(unfinished);
+        markFilling(path, true);
         try {
-            archives.write(unfinished);
-            Files.delete(archive());
-            Files.move(unfinished, archive(), StandardCopyOption.ATOMIC_MOVE);
-            Disk.REAL.forceDirectory(path());
+            new ArchiveFill(archive()).write(archives);
         } finally {
-            Disk.deleteTree(unfinished);
+            settleFill(path);
         }
     }
 

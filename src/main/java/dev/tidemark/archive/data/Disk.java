@@ -107,8 +107,17 @@ public class Disk {
         return parent;
     }
 
-    /** The entries of a directory; none if it is missing, or isn't a directory. */
+    /**
+     * The entries of a directory; none if it is missing, or isn't a directory. Leaves out {@code lost+found}, which
+     * belongs to the file system of a volume.
+     */
     public static List<Path> entries(Path directory) throws IOException {
+        return allEntries(directory).stream()
+                .filter(entry -> !entry.endsWith("lost+found"))
+                .toList();
+    }
+
+    private static List<Path> allEntries(Path directory) throws IOException {
         BlockingCalls.check();
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.toList();
@@ -123,7 +132,7 @@ public class Disk {
     public static void deleteTree(Path root) throws IOException {
         BlockingCalls.check();
         if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
-            for (Path entry : entries(root)) {
+            for (Path entry : allEntries(root)) {
                 deleteTree(entry);
             }
         }

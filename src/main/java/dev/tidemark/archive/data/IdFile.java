@@ -20,8 +20,12 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * The format stands here because every release reads this file first, and refuses a text that it doesn't know. Calls block.
+ *
+ * @param isFilling true during an {@link ArchiveFill}. The text then begins with a line that releases up to 0.5.0
+ *     refuse, because they would serve the unfinished archive
  */
-record IdFile(String id, int format) {
+record IdFile(String id, int format, boolean isFilling) {
+    private static final String FILLING = "unfinished restore\n";
     private static final int ID_BYTES = 16;
     private static final Pattern TEXT =
             Pattern.compile("([0-9a-f]{" + 2 * ID_BYTES + "})(?:\\s+format (\\d{1,9})(?:\\s.*)?)?", Pattern.DOTALL);
@@ -29,7 +33,7 @@ record IdFile(String id, int format) {
     static IdFile random() {
         byte[] bytes = new byte[ID_BYTES];
         new SecureRandom().nextBytes(bytes);
-        return new IdFile(HexFormat.of().formatHex(bytes), 1);
+        return new IdFile(HexFormat.of().formatHex(bytes), 1, false);
     }
 
     /**
@@ -38,12 +42,14 @@ record IdFile(String id, int format) {
      * @throws IOException also if the directory has a format that this version doesn't read
      */
     static @Nullable IdFile read(Path file) throws IOException {
-        Matcher text;
+        String content;
         try {
-            text = TEXT.matcher(Files.readString(file).trim());
+            content = Files.readString(file).trim();
         } catch (NoSuchFileException e) {
             return null;
         }
+        boolean isFilling = content.startsWith(FILLING);
+        Matcher text = TEXT.matcher(content.substring(isFilling ? FILLING.length() : 0));
         if (!text.matches()) {
             throw new IOException(file + " doesn't hold an id; it was changed from outside");
         }
@@ -51,10 +57,11 @@ record IdFile(String id, int format) {
         if (format > StoredFormat.newest()) {
             throw new IOException(StoredFormat.refusal("it", format));
         }
-        return new IdFile(text.group(1), format);
+        return new IdFile(text.group(1), format, isFilling);
     }
 
     void write(Path file) throws IOException {
-        Disk.replace(file, id + "\n" + (format == 1 ? "" : "format " + format + "\n"), true);
+        Disk.replace(
+                file, (isFilling ? FILLING : "") + id + "\n" + (format == 1 ? "" : "format " + format + "\n"), true);
     }
 }

@@ -193,8 +193,9 @@ public final class Restore {
      * The tombstones of the deleted streams whose objects aren't all removed from the store yet. A new data directory
      * stores these tombstones, so that its server finishes the removal.
      *
-     * <p>The store may also have two generations of one name, and no tombstone for the older one. The older stream must
-     * have been deleted, so it gets a tombstone here. Without one, it would come back once the newer stream is gone.
+     * <p>The store may also have two generations of one name, and no tombstone for the older one. If one owner has
+     * stored both records, it has deleted the older stream, which gets a tombstone here. Otherwise the older stream
+     * stays: a later owner may just have lacked it.
      * Records that a backup has written are ignored, because a backup keeps the events of deleted streams.
      */
     public List<StreamRecord> tombstones() {
@@ -220,12 +221,11 @@ public final class Restore {
         StreamId stream = known(older).id();
         // Two kinds of streams get a new generation without a deletion. Each new data directory may begin its own
         // shared queue. And if an adopted Redis key is recreated, its old events stay, under another name.
-        // The last line requires that the same owner of the tier, or a later one, has stored the newer record.
         return !stream.name().isShared()
                 && !stream.generation().isAdopted()
                 && !known(newer).deleted()
                 && known(newer).createdMs() > known(older).createdMs()
-                && StreamObjects.epochOfRecord(newer.name()) >= StreamObjects.epochOfRecord(older.name());
+                && StreamObjects.epochOfRecord(newer.name()) == StreamObjects.epochOfRecord(older.name());
     }
 
     private StreamRecord known(ObjectStore.Stored record) {
