@@ -941,6 +941,7 @@ paths:
                 required: [format, name, generation, created, deleted, settings]
                 additionalProperties: false
                 properties:
+                  checksum: {type: string, description: 'Covers the exact text of the response, so store that unchanged.'}
                   format: {type: integer, minimum: 1, maximum: 1}
                   name: {type: string}
                   generation: {$ref: '#/components/schemas/Generation'}

@@ -78,7 +78,8 @@ final class Renaming {
     }
 
     private static StreamRecord record(JsonObject marker, String which) throws IOException {
-        return RecordText.parse(marker.getJsonObject(which, new JsonObject()).encode());
+        // The record's checksum covers its layout too.
+        return RecordText.parse(marker.getJsonObject(which, new JsonObject()).encodePrettily());
     }
 
     List<Step> steps() {

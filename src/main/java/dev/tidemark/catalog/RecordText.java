@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *              "erasure":{…},"revision":3
  * </pre>
  *
- * An attribute that is null, empty or 0 is left out.
+ * An attribute that is null, empty or 0 is left out. Both texts begin with a {@link RecordChecksum}. The shared queue
+ * stores only the attributes, in entries that have their own checksums.
  */
 public final class RecordText {
     private static final int FORMAT = 1;
@@ -41,19 +42,19 @@ public final class RecordText {
     private RecordText() {}
 
     public static String file(StreamRecord record) {
-        JsonObject head = new JsonObject()
+        JsonObject head = RecordChecksum.newObject()
                 .put("format", FORMAT)
                 .put("name", record.id().name().value())
                 .put("generation", record.id().generation().toString())
                 .put("created", record.createdMs())
                 .put("deleted", record.deleted());
-        return withAttributes(head, record).encodePrettily() + "\n";
+        return RecordChecksum.fillIn(withAttributes(head, record).encodePrettily() + "\n");
     }
 
-    /** @throws IOException if the text can't be understood */
+    /** @throws IOException if the text can't be understood, or its checksum is wrong */
     public static StreamRecord parse(String file) throws IOException {
         try {
-            JsonObject json = new JsonObject(file);
+            JsonObject json = RecordChecksum.verified(file);
             if (json.getInteger("format", 0) != FORMAT) {
                 throw new IOException("its format is " + json.getValue("format") + "; known is " + FORMAT);
             }
@@ -64,17 +65,17 @@ public final class RecordText {
     }
 
     public static String description(StreamRecord record) {
-        JsonObject head = new JsonObject()
+        JsonObject head = RecordChecksum.newObject()
                 .put("generation", record.id().generation().toString())
                 .put("created", record.createdMs())
                 .put("stripes", record.stripes());
-        return withAttributes(head, record).encode();
+        return RecordChecksum.fillIn(withAttributes(head, record).encode());
     }
 
-    /** The record of a stream as the registry describes it; null if the entry isn't ours. */
+    /** The record of a stream as the registry describes it; null if the entry is damaged, or isn't ours. */
     public static @Nullable StreamRecord described(String name, String description) {
         try {
-            JsonObject json = new JsonObject(description);
+            JsonObject json = RecordChecksum.verified(description);
             Map<Setting, Object> settings = settings(json);
             settings.put(Setting.STRIPES, json.getLong("stripes", 1L));
             return record(name, json, settings);

@@ -1,6 +1,7 @@
 package dev.tidemark.catalog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -13,6 +14,8 @@ import dev.tidemark.event.settings.Adoption;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Setting;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -108,5 +111,41 @@ class RecordTextTest {
                         .filter(setting -> StoredFormat.of(setting) == 1)
                         .map(Setting::key)
                         .collect(Collectors.joining(" ")));
+    }
+
+    private static List<String> withEachBitFlipped(String text) {
+        List<String> flipped = new ArrayList<>();
+        for (int bit = 0; bit < 8 * text.getBytes(StandardCharsets.UTF_8).length; bit++) {
+            byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+            bytes[bit / 8] ^= (byte) (1 << (bit % 8));
+            flipped.add(new String(bytes, StandardCharsets.UTF_8));
+        }
+        return flipped;
+    }
+
+    @Test
+    void eachFlippedBitIsNoticed() {
+        for (int seed = 0; seed < 4; seed++) {
+            StreamRecord record = record(new Random(seed));
+            record = record.with(record.erasure().with(new Position(7, seed), seed));
+            for (String file : withEachBitFlipped(RecordText.file(seed == 0 ? record.tombstone() : record))) {
+                assertThrows(IOException.class, () -> RecordText.parse(file), file);
+            }
+            for (String description : withEachBitFlipped(RecordText.description(record))) {
+                assertNull(RecordText.described("s", description), description);
+            }
+        }
+    }
+
+    /** Older releases write such files, and an operator may remove the line after an edit. */
+    @Test
+    void aFileWithoutTheLineOfItsChecksumIsRead() throws IOException {
+        StreamId id = new StreamId(new StreamName("crc32c:checksum"), new Generation(1));
+        StreamRecord record = new StreamRecord(id, Map.of(), 1, false);
+        String file = RecordText.file(record);
+        String bare = file.replaceFirst(" *\"checksum\".*\n", "");
+        assertNotEquals(file, bare);
+        assertEquals(record, RecordText.parse(file));
+        assertEquals(record, RecordText.parse(bare));
     }
 }

@@ -53,6 +53,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Takes a cluster's shard over from its previous owner, and fills a new data directory. The tier has the archived
@@ -85,6 +87,7 @@ import org.jspecify.annotations.Nullable;
  * may have lost its data.
  */
 public final class TakeOver {
+    private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);
 
     /** All owners of a shard use this generation for its shared queue, so that a tier never has two queues. */
     private static final Generation QUEUE = new Generation(1);
@@ -698,6 +701,8 @@ public final class TakeOver {
             StreamRecord record = RecordText.described(name, description);
             if (record != null) {
                 records.put(record.id(), record);
+            } else {
+                LOG.error("Redis has a damaged record of the stream {}, so only the tier's record counts", name);
             }
         });
         for (String text : tombstones) {
