@@ -4,7 +4,9 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.chunk.ChunkBuilder;
+import dev.tidemark.event.filter.FieldPairs;
 import dev.tidemark.event.filter.Sieve;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -165,8 +167,8 @@ public final class BlockRows {
     }
 
     /** True if an event matches the sieve's filter. */
-    public boolean passes(Sieve sieve, int i) {
-        return sieve.passes(type(i), body, starts[i], payloadLength(i));
+    public boolean passes(Sieve sieve, Generation stream, int i) {
+        return sieve.passes(FieldPairs.typeIn(stream, type(i)), body, starts[i], payloadLength(i));
     }
 
     /** Adds an event to a chunk. */

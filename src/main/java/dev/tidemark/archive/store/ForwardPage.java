@@ -190,7 +190,10 @@ public final class ForwardPage {
             // Include an event that passes the filter. Also include the page's first event, and any that may be its
             // last: the last one of this block's range, or the one that fills the page. A skipped event counts towards
             // the page's size with only a fraction of its weight, so a page covers more but still ends.
-            if (i == end - 1 || bytes + discounted >= bytesMax || events.isEmpty() || rows.passes(by, i)) {
+            if (i == end - 1
+                    || bytes + discounted >= bytesMax
+                    || events.isEmpty()
+                    || rows.passes(by, events.generation(), i)) {
                 bytes += weight;
                 rows.addTo(events, i);
                 last = i;

@@ -64,6 +64,10 @@ public final class ChunkBuilder {
         return new ChunkBuilder(Order.ID, new Columns(generation, 0, events, slab));
     }
 
+    public Generation generation() {
+        return columns.generation;
+    }
+
     public int count() {
         return count;
     }

@@ -1,5 +1,6 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.chunk.Chunk;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -44,8 +45,18 @@ public final class KeyPath {
         return text;
     }
 
-    /** The value at the path, cut to {@code bytesMax}: a string's text, or else JSON. Null if the payload has none. */
-    public @Nullable String value(String type, byte[] source, int from, int length, int bytesMax) {
+    /** The value at the path in an event, cut to {@code bytesMax}: a string's text, or else JSON. Null if the payload has none. */
+    public @Nullable String value(Chunk chunk, int index, int bytesMax) {
+        return value(
+                FieldPairs.typeOf(chunk, index),
+                chunk.slab(),
+                chunk.payloadStart(index),
+                chunk.payloadLength(index),
+                bytesMax);
+    }
+
+    @Nullable
+    String value(String type, byte[] source, int from, int length, int bytesMax) {
         payload.load(type, source, from, from + length);
         Value value = payload.at(path);
         String found = value.isAbsent()
@@ -56,8 +67,14 @@ public final class KeyPath {
         return found;
     }
 
+    /** The key of an event. */
+    public long key(Chunk chunk, int index) {
+        return key(
+                FieldPairs.typeOf(chunk, index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+    }
+
     /** The key of a payload, which is {@code length} bytes of {@code source}. */
-    public long key(String type, byte[] source, int from, int length) {
+    long key(String type, byte[] source, int from, int length) {
         payload.load(type, source, from, from + length);
         Value value = payload.at(path);
         long key = NONE;

@@ -117,6 +117,9 @@ final class Payload {
         int end;
         if (first == '{' && step.byName.length > 0) {
             end = members(step.byName, start);
+        } else if (first == '[' && step.byName.length > 0 && hasFields(step, start)) {
+            pairs(step.byName, start);
+            end = elements(step, start);
         } else if (first == '[' && step.byIndex.length > 0) {
             end = elements(step, start);
         } else {
@@ -146,6 +149,33 @@ final class Payload {
             at = JsonBytes.next(json, wanted == null ? JsonBytes.afterValue(json, at, to) : walk(wanted, at), to);
         }
         return Math.min(to, at + 1);
+    }
+
+    private boolean hasFields(PathTree step, int start) {
+        return step.number == 0 ? type.equals(ContentType.FIELDS) : FieldPairs.areCopiedAt(bytes, from, start);
+    }
+
+    /** Takes each element {@code ["name",value]} of an array as a member. */
+    private void pairs(PathTree[] steps, int start) {
+        int at = JsonBytes.next(bytes, start + 1, to);
+        while (JsonBytes.isInside(bytes, at, to)) {
+            int name = JsonBytes.next(bytes, at + 1, to);
+            if (bytes[at] == '[' && name < to && bytes[name] == '"') {
+                int nameEnd = JsonBytes.afterValue(bytes, name, to);
+                value.setJson(bytes, name, nameEnd);
+                PathTree wanted = named(steps, value.bytes, value.from, value.to);
+                int second = JsonBytes.next(bytes, nameEnd, to);
+                if (wanted != null && isLastElement(second)) {
+                    int unused = walk(wanted, second);
+                }
+            }
+            at = JsonBytes.next(bytes, JsonBytes.afterValue(bytes, at, to), to);
+        }
+    }
+
+    private boolean isLastElement(int at) {
+        return JsonBytes.isInside(bytes, at, to)
+                && !JsonBytes.isInside(bytes, JsonBytes.next(bytes, JsonBytes.afterValue(bytes, at, to), to), to);
     }
 
     private static @Nullable PathTree named(PathTree[] steps, byte[] name, int start, int end) {

@@ -36,6 +36,12 @@ public final class Sieve {
         return passes;
     }
 
+    /** True if an event of a chunk matches. */
+    public boolean passes(Chunk chunk, int index) {
+        return passes(
+                FieldPairs.typeOf(chunk, index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+    }
+
     /** The runs of events that match; the same list if all do. */
     public List<Slice> keep(List<Slice> events) {
         return keep(events, -1);
@@ -58,8 +64,7 @@ public final class Sieve {
             Chunk chunk = slice.chunk();
             int run = slice.from();
             for (int i = run; i < slice.to(); i++, number++) {
-                if (number != staying
-                        && !passes(chunk.type(i), chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i))) {
+                if (number != staying && !passes(chunk, i)) {
                     add(kept, chunk, run, i);
                     run = i + 1;
                 }

@@ -166,9 +166,7 @@ record Ages(JournaledGroups journaled, Group group) {
                 reachedMs = chunk.position(i).ms();
                 if (!Finish.is(chunk.type(i))
                         && !ReservedType.isErased(chunk.type(i))
-                        && (sieve == null
-                                || sieve.passes(
-                                        chunk.type(i), chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i)))) {
+                        && (sieve == null || sieve.passes(chunk, i))) {
                     dueMs = Math.min(dueMs, Math.max(reachedMs, DueTime.of(DueTime.written(path, chunk, i))));
                 }
             }

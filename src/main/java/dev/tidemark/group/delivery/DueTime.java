@@ -30,8 +30,7 @@ final class DueTime {
 
     /** Returns the text at the path in an event; null if there is none. */
     static @Nullable String written(KeyPath path, Chunk chunk, int index) {
-        return path.value(
-                chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index), BYTES_MAX);
+        return path.value(chunk, index, BYTES_MAX);
     }
 
     /** Returns the due time; 0 for "at once", or a negative error code that {@link #fault} describes. */

@@ -91,7 +91,7 @@ final class KeySearch implements Search {
             if (isFull() || roomForKeys <= 0 || !makesRoomFor(id)) {
                 return false;
             }
-            long key = path.key(chunk.type(index), chunk.slab(), chunk.payloadStart(index), chunk.payloadLength(index));
+            long key = path.key(chunk, index);
             // The event can be delivered now only if it is the first of its key, in this step and among the pending
             // events. Otherwise it is passed all the same, and waits.
             if (seen.add(key) && queues.allows(key, id)) {

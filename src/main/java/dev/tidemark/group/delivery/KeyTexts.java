@@ -80,12 +80,9 @@ final class KeyTexts {
 
     /** Records the text of an event's key, if it has one. */
     private void recordKey(Position id, Chunk chunk, int index) {
-        String type = chunk.type(index);
-        int start = chunk.payloadStart(index);
-        int length = chunk.payloadLength(index);
-        bytes += length;
-        String text = path.value(type, chunk.slab(), start, length, GroupLimits.NAME_BYTES_MAX);
-        if (text != null && path.key(type, chunk.slab(), start, length) != KeyPath.NONE) {
+        bytes += chunk.payloadLength(index);
+        String text = path.value(chunk, index, GroupLimits.NAME_BYTES_MAX);
+        if (text != null && path.key(chunk, index) != KeyPath.NONE) {
             texts.put(id, text);
         }
     }
