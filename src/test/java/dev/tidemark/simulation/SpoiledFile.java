@@ -6,28 +6,19 @@ import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.simulation.machine.DiskImage;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * The fault of one file. Streams of each kind get a history, the server ends, and any one file of its directory is made older, damaged or
  * removed. Then no stream has another's event, each missing event lies in a gap, and the tier keeps all that it had. The server may refuse
- * its start or a stream instead, and loses nothing by that once the file is back, or a copy is read. Some runs make the whole directory older instead.
+ * its start or a stream instead, and loses nothing by that once the file is back. Some runs make the whole directory older instead.
  */
 final class SpoiledFile {
     private static final long SETTLED_MS = 20_000;
     private static final long HOUR_MS = 3_600_000;
-    private static final DateTimeFormatter HOUR =
-            DateTimeFormatter.ofPattern("yyyyMMdd-HH", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final Map<String, Map<String, Object>> KINDS = new TreeMap<>(Map.of(
             "small", Map.of(),
             "tiny", Map.of(),
@@ -44,12 +35,6 @@ final class SpoiledFile {
     private final Map<String, Map<Position, String>> events = new TreeMap<>();
 
     private String fault = "no fault";
-    /** True if the server has compacted the shared queue since the fault. */
-    private boolean hasCompacted;
-
-    private interface Start {
-        void run() throws IOException;
-    }
 
     SpoiledFile(ScriptedClient server, boolean hasTier) {
         this.server = server;
@@ -65,12 +50,11 @@ final class SpoiledFile {
         server.start();
         workAndEnd();
         DiskImage whole = new DiskImage(server.directory());
-        Map<String, Set<Position>> uploaded = hasTier ? lookAside(whole, server::startFromTier) : new TreeMap<>();
+        Map<String, Set<Position>> uploaded = hasTier ? lookIntoTier(whole) : Map.of();
 
         String file = anyFile(whole);
         DiskImage.Fault how = world.oneOf(List.of(DiskImage.Fault.values()));
         fault = file + " is " + how;
-        uploaded.replaceAll((stream, ids) -> withoutOnlyCopy(stream, ids, file, whole));
         world.note("spoiled files");
         world.comment(fault);
         // A copy knows nothing of later streams. With a tier its start is refused, unless that has nothing newer.
@@ -87,14 +71,10 @@ final class SpoiledFile {
 
         if (!goesOn()) {
             world.check(!isWhole, "%s, and the server refuses it", fault);
-            if (hasCompacted && isGoneFromQueue(file)) {
-                recoverFrom(whole);
-            } else {
-                world.note("a spoiled file is put back");
-                whole.putBack(server.directory(), file);
-                server.start();
-                events.forEach((stream, all) -> check(stream, all.keySet()));
-            }
+            world.note("a spoiled file is put back");
+            whole.putBack(server.directory(), file);
+            server.start();
+            events.forEach((stream, all) -> check(stream, all.keySet()));
         }
         workAndEnd();
         server.start();
@@ -117,73 +97,12 @@ final class SpoiledFile {
         return world.oneOf(world.oneIn(2) && !rollFiles.isEmpty() ? rollFiles : of.names());
     }
 
-    /**
-     * Leaves out the events of an older file, if its folder has grown beyond the queue's copy and has no upload yet. The queue can't mend
-     * that file, so a gap will do.
-     */
-    private Set<Position> withoutOnlyCopy(String stream, Set<Position> uploaded, String file, DiskImage disk) {
-        String folder = "archive/" + stream + "/";
-        boolean isOlderFile = file.startsWith(folder)
-                && file.endsWith(".cq4")
-                && disk.names().stream()
-                        .anyMatch(name -> name.startsWith(folder) && name.endsWith(".cq4") && name.compareTo(file) > 0);
-        boolean hasSegment = world.bucket.keySet().stream()
-                .anyMatch(key -> key.contains("s/" + stream + "/") && key.endsWith(".seg"));
-        if (!isOlderFile
-                || hasSegment
-                || uploaded.containsAll(events.get(stream).keySet())) {
-            return uploaded;
-        }
-        world.note("a file is spoiled before its folder's first upload");
-        return uploaded.stream()
-                .filter(id -> !file.contains(HOUR.format(Instant.ofEpochMilli(id.ms()))))
-                .collect(Collectors.toSet());
-    }
-
-    /** A file of the shared queue that a compaction has removed. The server would ignore it if it came back. */
-    private boolean isGoneFromQueue(String file) {
-        return file.startsWith("archive/%1fshared%2fqueue/")
-                && file.endsWith(".cq4")
-                && !Files.exists(server.directory().resolve(file));
-    }
-
-    /**
-     * The remedy for a stream whose creation the queue has lost for good. A spare server reads the copy, and the stream is deleted to free
-     * its name. Each event must be on one of the two servers.
-     */
-    private void recoverFrom(DiskImage copy) throws IOException {
-        world.note("a spare server reads a copy");
-        Map<String, Set<Position>> onSpare = lookAside(new DiskImage(server.directory()), () -> {
-            copy.putBack(server.directory());
-            world.bucket.clear();
-            server.start();
-        });
-        server.start();
-        for (String stream : List.copyOf(events.keySet())) {
-            Set<Position> others = new HashSet<>(events.get(stream).keySet());
-            others.removeAll(onSpare.getOrDefault(stream, Set.of()));
-            try {
-                check(stream, others);
-            } catch (Problem refused) {
-                world.check(
-                        refused.kind() == Problem.Kind.UNAVAILABLE && others.isEmpty(),
-                        "%s: %s, and the copy lacks %s",
-                        fault,
-                        refused.detail(),
-                        others);
-                server.delete(stream);
-                events.remove(stream);
-            }
-        }
-    }
-
     /** False if the server refuses its start or a stream. It is down then. */
     private boolean goesOn() throws IOException {
         if (!site.tryStart().isEmpty()) {
             return false;
         }
-        hasCompacted = world.oneIn(2);
-        if (hasCompacted) {
+        if (world.oneIn(2)) {
             compact();
         }
         try {
@@ -238,11 +157,11 @@ final class SpoiledFile {
         site.run(SETTLED_MS);
     }
 
-    /** The events that another kind of start finds. Leaves everything as it was. */
-    private Map<String, Set<Position>> lookAside(DiskImage disk, Start start) throws IOException {
+    /** The events that a start from the tier finds. Leaves everything as it was. */
+    private Map<String, Set<Position>> lookIntoTier(DiskImage disk) throws IOException {
         Map<String, byte[]> bucket = new TreeMap<>(world.bucket);
         FakeLiveLog.Image redis = world.redis.image();
-        start.run();
+        server.startFromTier();
         Map<String, Set<Position>> found = new TreeMap<>();
         events.keySet().stream()
                 .filter(server::has)

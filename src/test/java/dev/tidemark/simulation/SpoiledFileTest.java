@@ -20,7 +20,7 @@ class SpoiledFileTest {
 
     /** The end of the shared queue is lost with a stream's creation, and a compaction follows. */
     @Test
-    void aCopyOfTheDirectoryBringsBackAStreamThatTheQueueLost() throws Exception {
+    void theFileBringsBackAStreamThatTheQueueLost() throws Exception {
         noFileSpoilsAnother(27010200646L);
     }
 

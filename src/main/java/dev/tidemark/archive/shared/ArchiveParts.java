@@ -351,7 +351,8 @@ final class ArchiveParts {
         return producers(forReaders(before -> false), bounds);
     }
 
-    private Map<Integer, List<StoredRequest>> producers(RecentPart.Loaded recent, ProducerBounds bounds) {
+    /** The same for a recent part that is loaded. */
+    Map<Integer, List<StoredRequest>> producers(RecentPart.Loaded recent, ProducerBounds bounds) {
         ProducerScan scan = producersInFolder(bounds, recent.start().last);
         return recent.archive()
                 .read(() -> scan, lease -> scan.read(lease, bounds))

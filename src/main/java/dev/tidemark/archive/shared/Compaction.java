@@ -216,7 +216,7 @@ final class Compaction {
                 .sorted()
                 .toArray());
         List<Change> changes = new ArrayList<>();
-        some.forEach((row, recent) -> changes.add(rewriteOf(row, recent, excerpts)));
+        some.forEach((row, recent) -> changes.add(rewriteOf(queue, row, recent, excerpts)));
         // Write and fsync the changes now, ahead of the folds that wait.
         queue.writer().writeAhead(changes);
         // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and
@@ -237,7 +237,7 @@ final class Compaction {
      *
      * @param excerpts the content of the stream's entries, by entry number; unreadable entries are absent
      */
-    private Change rewriteOf(Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
+    static Change rewriteOf(SharedQueue queue, Row row, RecentPart recent, Map<Long, byte[]> excerpts) {
         Summary summary = recent.summary();
         // The queue has no events of this stream, so repeating its header is enough.
         if (summary.parts().newest() == 0) {
@@ -255,7 +255,7 @@ final class Compaction {
                 summary.start(),
                 before -> false,
                 excerpts::get,
-                log.outdated,
+                queue.log().outdated,
                 splice -> splice.packing(summary.end().producersFrom()));
         SmallArchive joined = loaded.archive();
         if (loaded.lacksEvents(summary)) {
@@ -264,13 +264,13 @@ final class Compaction {
         // The summary counts more than could be read, so the stream's newest entries are lost. That doesn't matter for
         // a stream that has become direct, because its folder has all events.
         if (summary.isBeyond(joined.totals()) && row.isYoung()) {
-            checkEnd(row);
+            checkEnd(queue, row);
         }
         return Change.ofJoin(row, joined.bytes(), summary.parts());
     }
 
     /** Records in the row that the stream's newest events are lost, so that the next header says so. */
-    private void checkEnd(Row row) {
+    private static void checkEnd(SharedQueue queue, Row row) {
         try {
             new ArchiveParts(queue, row, row.id()).checkEnd();
         } catch (Problem | ArchiveException e) {

@@ -65,7 +65,8 @@ record MoveRepair(SharedQueue queue, Row row, ArchiveAppender folder) {
     }
 
     /** The first damaged range in the folder between two positions, or a range of lost files; null if there is none. */
-    private @Nullable Gap firstDamage(Position after, Position through) {
+    @Nullable
+    Gap firstDamage(Position after, Position through) {
         for (Position at = after; at.isBefore(through); ) {
             ArchivePage page = folder.read(at, through, Limits.SLICE_EVENTS_MAX, PAGE_BYTES);
             for (Gap gap : Stream.concat(folder.removed().stream(), page.gaps().stream())

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.event.id.Position;
@@ -65,6 +66,11 @@ public final class QueueInTier {
     public boolean isCopied(StreamId stream, Position copied) {
         Row row = queue.row(stream);
         return row != null && row.state().entry() <= copied.ms();
+    }
+
+    /** See {@link MovedEvents#lostByFolder}. Blocking I/O. */
+    public @Nullable ArchiveCopy lostByFolder(StreamId stream, Position after) {
+        return MovedEvents.lostByFolder(queue, stream, after);
     }
 
     /** The archive that has the entries; null if there is no queue. */

@@ -201,6 +201,9 @@ public final class QueueUpkeep {
                 .writeAhead(moved.stream()
                         .filter(row -> !copied.apply(row.header().id())
                                 .isBefore(row.summary().last()))
+                        // `copied` also passes events that the folder has lost. Those are uploaded from the row.
+                        .filter(row ->
+                                queue.host().isCopied(row.id(), row.summary().last()))
                         .sorted(Comparator.comparingLong(row -> row.generation))
                         .map(row -> Change.of(
                                 row.name,

@@ -203,6 +203,14 @@ final class SharedLog {
         replay(done, through, to);
     }
 
+    /** Delivers each entry that a file has, whatever the index and the markers of pruning say. */
+    void readFiles(EntryHandler to) {
+        for (long done = 0, end = end(); done < end; ) {
+            done = deliver(
+                    entries.read(at(done), at(end), PAGE_ENTRIES, PAGE_BYTES), done, end, to, (from, last) -> {});
+        }
+    }
+
     /** True if the copy has all entries that were written up to a number. */
     boolean isCopied(long through) {
         QueueCopy uploaded = copy;

@@ -9,6 +9,7 @@ import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.shared.FolderReconciler;
+import dev.tidemark.archive.shared.ReturnedStreams;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.FormatGate;
@@ -135,6 +136,9 @@ public final class LocalState implements ShardState {
                                         listed.result().folders(),
                                         onDisk.queue().catalog());
                                 Set<Generation> young = takeYoung(others, onDisk.queue());
+                                new ReturnedStreams(onDisk.queue())
+                                        .search(folders.comparedWith(others).absent());
+                                young.addAll(takeYoung(others, onDisk.queue()));
                                 return new OpenedState(
                                         data,
                                         live.result(),

@@ -299,7 +299,8 @@ public class TieredStorage extends DiskStorage {
                         stream.archiveCut().segments(),
                         Position.ZERO,
                         stream.prunableThrough(),
-                        stream.erasure().through()));
+                        stream.erasure().through(),
+                        after -> young.queue().inTier().lostByFolder(id, after)));
             }
             if (isYoung) {
                 young.source().ifPresent(sources::add);

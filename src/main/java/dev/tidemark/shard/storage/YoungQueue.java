@@ -398,7 +398,8 @@ final class YoungQueue {
                         queue.inTier().cut(),
                         queue.inTier().awaited(),
                         Position.MAX,
-                        Position.ZERO));
+                        Position.ZERO,
+                        TierUpload.Spare.NONE));
     }
 
     /**

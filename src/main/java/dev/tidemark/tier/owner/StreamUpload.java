@@ -218,7 +218,7 @@ final class StreamUpload {
             storeRecord();
             turnEnd = archive.readableThrough();
         }
-        stored = objects.storeSegment(id(), source.settings(), archive, awaited);
+        stored = objects.storeSegment(source, archive, awaited);
         bytesThen = bytes;
     }
 }

@@ -326,8 +326,17 @@ class TierObjects {
      * @param awaited true if a client waits for it
      */
     @Nullable
-    Unconfirmed storeSegment(StreamId stream, StreamSettings settings, ArchiveReader archive, boolean awaited)
-            throws IOException {
+    Unconfirmed storeSegment(TierUpload.Source source, ArchiveReader archive, boolean awaited) throws IOException {
+        StreamId stream = source.id();
+        StreamSettings settings = source.settings();
+        SegmentChain segments = index.of(stream).segments();
+        ArchiveCopy spare = source.spare().ifNeeded(segments.through());
+        Unconfirmed saved = spare == null
+                ? null
+                : store(spare, StreamObjects.of(stream), settings, archive, Position.MAX, segments, segments.through());
+        if (saved != null) {
+            return saved;
+        }
         // Local files may be removed while the segment is packed, which makes storeNext() give up. Try again then.
         while (true) {
             Position begin = localBegin(archive);
@@ -480,9 +489,21 @@ class TierObjects {
             SegmentChain segments,
             Position after)
             throws IOException {
+        return store(archive.copy(after), objects, settings, archive, begin, segments, after);
+    }
+
+    /** Like {@link #storeFrom}, with a copy that begins after {@code after}. */
+    private @Nullable Unconfirmed store(
+            ArchiveCopy copy,
+            StreamObjects objects,
+            StreamSettings settings,
+            ArchiveReader archive,
+            Position begin,
+            SegmentChain segments,
+            Position after)
+            throws IOException {
         Path file = writer.scratch();
         try {
-            ArchiveCopy copy = archive.copy(after);
             // If the new segment replaces an old one, it must have all events of the old one. Give the reader the old
             // end, so that hasAllOfEarlier() can check that below.
             copy.setEarlierEnd(segments.through());
@@ -503,7 +524,7 @@ class TierObjects {
                     out.write(piece);
                 }
             }
-            // Give up in the three cases that the comment of this method names, in that order.
+            // Give up in the three cases that the comment of storeFrom() names, in that order.
             boolean replaces = after.isBefore(segments.through());
             if (!packer.through().isAfter(segments.through())
                     || (replaces && !copy.hasAllOfEarlier())

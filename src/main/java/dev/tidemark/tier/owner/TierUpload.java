@@ -1,6 +1,7 @@
 package dev.tidemark.tier.owner;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -29,6 +30,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -142,6 +144,7 @@ public final class TierUpload {
      * @param awaited events up to here are uploaded in the next round, because other work waits for them
      * @param prunable no segment above this position is removed, because a collection still needs those events
      * @param erased the stream's horizon: all events up to here are erased
+     * @param spare has events that the archive has lost
      */
     public record Source(
             StreamId id,
@@ -151,20 +154,30 @@ public final class TierUpload {
             Position cut,
             Position awaited,
             Position prunable,
-            Position erased) {
+            Position erased,
+            Spare spare) {
         public Source(
                 StreamId id,
                 StreamSettings settings,
                 Supplier<? extends ArchiveReader> archive,
                 long revision,
                 Position cut) {
-            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX, Position.ZERO);
+            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX, Position.ZERO, Spare.NONE);
         }
 
         /** A stream without a cut, whose segments are removed only by its own settings. */
         public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
             this(id, settings, archive, revision, Position.ZERO);
         }
+    }
+
+    /** A second local copy of some events, which is dropped after their upload. */
+    public interface Spare {
+        Spare NONE = after -> null;
+
+        /** A copy of the events above a position, if the archive has lost any of those that are here. Blocking I/O. */
+        @Nullable
+        ArchiveCopy ifNeeded(Position after);
     }
 
     /** The streams of the server. */
