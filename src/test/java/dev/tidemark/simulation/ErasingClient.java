@@ -104,6 +104,10 @@ final class ErasingClient {
         }
     }
 
+    void look() {
+        ErasedPlace.count(world, site, NAME);
+    }
+
     /** Gives the stream enough events for a folder of its own. */
     void grow() {
         if (!exists) {
@@ -200,6 +204,7 @@ final class ErasingClient {
         return site.send(NAME, "erase " + id, backend -> backend.erasures().event(NAME, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
+                    look();
                     erased.add(id);
                 });
     }
@@ -220,6 +225,7 @@ final class ErasingClient {
                         backend -> backend.erasures().before(NAME, bound))
                 .onSuccess(done -> {
                     world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
+                    look();
                     // A window may still sort later appends before the bound. The erasure doesn't concern those.
                     erasedThrough = passed == null ? erasedThrough : Position.max(erasedThrough, passed);
                 });
@@ -326,6 +332,7 @@ final class ErasingClient {
                 return;
             }
             world.check(looks < 60, "the sweep doesn't end: %s", trouble);
+            look();
             site.run(5_000);
         }
         // The files of an ousted owner stay for a while.

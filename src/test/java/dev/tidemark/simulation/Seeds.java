@@ -7,7 +7,9 @@ import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import org.slf4j.LoggerFactory;
@@ -21,7 +23,7 @@ public final class Seeds {
     private static final Path IN_MEMORY = Path.of("/dev/shm");
 
     /** @param failure null if the seed passes */
-    record Result(long seed, long digest, Map<String, Long> counts, Throwable failure) {
+    record Result(long seed, long digest, Map<String, Long> counts, Set<Meetings.Pair> pairs, Throwable failure) {
         @Override
         public String toString() {
             return "seed %d, trace %016x: %s".formatted(seed, digest, failure == null ? "ok" : failure);
@@ -42,17 +44,18 @@ public final class Seeds {
     static Result run(long seed) throws IOException, InterruptedException {
         Path work = newDirectory();
         World world = newWorld(seed);
+        Meetings meetings = new Meetings(world);
         Logger log = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = log.getLevel();
         log.setLevel(TRACES ? level : Level.OFF);
         try {
             return world.time.host(() -> {
                 new ShardSimulation(world, work).run();
-                return new Result(seed, world.digest(), world.counts, null);
+                return new Result(seed, world.digest(), world.counts, meetings.pairs, null);
             });
         } catch (ExecutionException e) {
             log.error("seed {} fails", seed, e.getCause());
-            return new Result(seed, world.digest(), world.counts, e.getCause());
+            return new Result(seed, world.digest(), world.counts, meetings.pairs, e.getCause());
         } finally {
             log.setLevel(level);
             Disk.deleteTree(work);
@@ -64,16 +67,19 @@ public final class Seeds {
         int failuresLeft = Integer.getInteger("tidemark.failures", 1);
         int exitCode = 0;
         Map<String, Long> counts = new TreeMap<>();
+        Set<Meetings.Pair> pairs = new HashSet<>();
         for (int i = 0; i < seeds.length && failuresLeft > 0; i++) {
             Result result = run(Long.parseLong(seeds[i]));
             System.out.println(result);
             result.counts.forEach((what, count) -> counts.merge(what, count, Long::sum));
+            pairs.addAll(result.pairs);
             if (result.failure != null) {
                 failuresLeft--;
                 exitCode = result.failure instanceof AssertionError ? CAUGHT : 1;
             }
         }
         System.out.println(counts);
+        System.out.println(Meetings.report(pairs));
         System.exit(exitCode);
     }
 }

@@ -165,6 +165,7 @@ final class ShardSimulation implements BackupTraffic.Others {
 
         model.age();
         collections.forEach(CollectionClient::look);
+        erasers.forEach(ErasingClient::look);
         List<ArchiveFaults.Fault> damage = site.shards()
                 .flatMap(shard -> shard.metrics().archive().faults().all().stream())
                 .toList();

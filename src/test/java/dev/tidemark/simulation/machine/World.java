@@ -71,6 +71,9 @@ public final class World {
     /** Runs after each task. */
     public Runnable watcher = () -> {};
 
+    /** Gets the name of each count. */
+    public Consumer<String> onCount = what -> {};
+
     private final long seed;
     private final Consumer<String> lines;
     private long digest;
@@ -151,6 +154,7 @@ public final class World {
 
     public void count(String what) {
         counts.merge(what, 1L, Long::sum);
+        onCount.accept(what);
     }
 
     /** Traces and counts. */
