@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -88,6 +89,7 @@ public final class Archive implements AutoCloseable {
     private volatile BooleanSupplier mayWriteBlocks = () -> false;
     private volatile LongFiles longFiles = LongFiles.NONE;
     private volatile PruneWatcher pruneWatcher = (stream, through, events) -> {};
+    private volatile BiPredicate<StreamId, Position> moves = (stream, through) -> false;
 
     /** Is notified of pruned roll files, on the thread that has deleted them. */
     public interface PruneWatcher {
@@ -198,6 +200,16 @@ public final class Archive implements AutoCloseable {
 
     public PruneWatcher pruneWatcher() {
         return pruneWatcher;
+    }
+
+    /** @param tierKeeps true if the tier keeps a stream's events up to a position after their files are pruned */
+    public void moveFilesWhen(BiPredicate<StreamId, Position> tierKeeps) {
+        moves = tierKeeps;
+    }
+
+    /** True if pruning a stream's files up to an event moves them to the tier. */
+    public boolean moves(StreamId stream, Position through) {
+        return moves.test(stream, through);
     }
 
     public LongFiles longFiles() {

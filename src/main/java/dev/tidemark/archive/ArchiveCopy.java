@@ -108,9 +108,9 @@ public final class ArchiveCopy {
         /** The remembered requests of producers at the archive's end, by stripe. */
         Map<Integer, List<StoredRequest>> producers();
 
-        /** The totals of the pruned files, if the oldest files that should still exist are lost; otherwise null. */
-        default @Nullable ArchiveTotals beforeLostFiles() {
-            return null;
+        /** The totals of the pruned files, from their marker. */
+        default ArchiveTotals pruned() {
+            return new ArchiveTotals();
         }
 
         /**
@@ -137,6 +137,8 @@ public final class ArchiveCopy {
 
     private boolean keepsBlocks = true;
     private Erasure erasure = Erasure.NONE;
+    /** The ranges before the stream's oldest event; see {@link #judgeBeginningBy}. */
+    private Supplier<List<Gap>> removed;
     /** Maps the first id of a copy to the highest id that the copy may have. */
     private UnaryOperator<Position> ends;
     /**
@@ -162,6 +164,7 @@ public final class ArchiveCopy {
     public ArchiveCopy(Source archive, Position after) {
         this.archive = archive;
         last = after;
+        removed = archive::removed;
         // The shared queue is stored as an archive too. Its copy ends with the roll file in which it begins, so that
         // the tier can delete a segment together with that file. Other copies have no limit by default.
         ends = first ->
@@ -191,6 +194,11 @@ public final class ArchiveCopy {
      */
     public boolean hasAllOfEarlier() {
         return reachedEarlierEnd;
+    }
+
+    /** Takes the ranges that are gone at the stream's start from the tier, which knows if moved files have expired. */
+    public void judgeBeginningBy(Supplier<List<Gap>> ofTier) {
+        removed = ofTier;
     }
 
     /** Makes later parts have one excerpt for each event, for a reader that doesn't know blocks. */
@@ -252,13 +260,9 @@ public final class ArchiveCopy {
         boolean counted = known != null;
         // The first part must find the totals at its start in the archive. Later parts continue those of the previous.
         builder.totals = known == null ? totalsBefore(lease, start) : known.copy();
-        ArchiveTotals pruned = known == null && last.equals(Position.ZERO) ? archive.beforeLostFiles() : null;
-        if (pruned != null) {
-            // This copy is of the whole archive, but the oldest files were lost, not pruned. Readers assume that
-            // everything before a copy's first waypoint was pruned, and would report no loss. So begin with the totals
-            // of the files that really were pruned, and mark a hole from there on.
-            builder.totals = pruned.copy();
-            builder.isHolePending = true;
+        // The shared queue judges its missing entries itself.
+        if (known == null && last.equals(Position.ZERO) && !archive.id().name().isShared()) {
+            beginAtRecordedRemoval(builder);
         }
         builder.totals.cycle = start.cycle();
         ExcerptReader reader = lease.reader();
@@ -280,6 +284,21 @@ public final class ArchiveCopy {
         });
         builder.dropAfterLastEvent();
         return builder;
+    }
+
+    /**
+     * Lets a copy of the whole archive begin where the recorded removal ends. Readers take everything before a copy's
+     * first waypoint as expired. So unreadable or missing files after that point must follow it, as a hole.
+     */
+    private void beginAtRecordedRemoval(PartBuilder builder) {
+        Position expired = Beginning.of(removed.get()).recorded();
+        boolean isLost = new Beginning(Position.max(expired, erasure.through()), builder.totals.last).isLost();
+        // The totals are empty if the oldest file's first waypoint is unreadable.
+        if (isLost || (builder.totals.last.equals(Position.ZERO) && expired.isAfter(Position.ZERO))) {
+            ArchiveTotals pruned = archive.pruned();
+            builder.totals = pruned.last.equals(expired) ? pruned.copy() : ArchiveTotals.of(expired, Map.of());
+            builder.isHolePending = true;
+        }
     }
 
     /** True if an event lies above the copy's limit. The first call fixes that limit, from the copy's first event. */

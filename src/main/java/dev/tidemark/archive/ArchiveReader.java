@@ -51,6 +51,13 @@ public interface ArchiveReader {
      */
     List<Gap> removed();
 
+    /**
+     * True if the pruned files have moved to the tier. Only the tier's own markers then show which events have expired.
+     */
+    default boolean hasMovedFiles() {
+        return false;
+    }
+
     /** The part of {@link #bytes} that is in the newest file, which is never pruned. */
     long newestFileBytes();
 
@@ -145,7 +152,7 @@ public interface ArchiveReader {
         return null;
     }
 
-    /** The same as {@link #copiedSegment}, with blanks for erased events. */
+    /** The same as {@link #copiedSegment}, with blanks for erased events, and a hole for each damaged part. */
     default @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
         return null;
     }

@@ -134,7 +134,7 @@ public final class ArchiveRebuild implements AutoCloseable {
      *
      * @param archives holds the new archive
      * @param record the stream's record, which must be on disk there
-     * @param needed events below this position are left out, as if they had been pruned
+     * @param needed events below this position are left out, as if their files had moved to the tier
      * @param foldMs sets the clock of {@code archives}. The time of a fold chooses the roll file of an adopted
      *     stream, so the rebuild replays that time to get the same files as the old archive
      */
@@ -215,8 +215,12 @@ public final class ArchiveRebuild implements AutoCloseable {
 
     private void takeNew(Excerpt excerpt) {
         if (!begun) {
-            // Still in the first phase. Ordinary waypoints and everything below `needed` are only counted.
-            if ((excerpt.isWaypoint() && !excerpt.marksHole()) || excerpt.compareKey(needed) < 0) {
+            // Still in the first phase. Only the first waypoint records a removal. A later one with a higher key
+            // reveals a loss, unless it lies below `needed`.
+            boolean isStart = excerpt.isWaypoint()
+                    && !excerpt.marksHole()
+                    && (before.count == 0 || excerpt.compareKey(last) == 0);
+            if (isStart || excerpt.compareKey(needed) < 0) {
                 leaveOut(excerpt);
                 return;
             }
@@ -303,6 +307,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         });
         last = before.last;
         compared = before.last;
+        before.isMoved = needed.isAfter(Position.ZERO);
         try {
             Pruning.writeMarker(archive.path(), before);
         } catch (IOException e) {

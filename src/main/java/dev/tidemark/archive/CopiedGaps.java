@@ -13,7 +13,8 @@ public final class CopiedGaps {
     /** The highest key so far; null before the first excerpt. */
     private @Nullable Position last;
 
-    private Position through = Position.ZERO;
+    private Position lostThrough = Position.ZERO;
+    private Position damagedThrough = Position.ZERO;
 
     /** Takes the next excerpts of the copy. */
     public void take(byte[] excerpts) {
@@ -21,9 +22,9 @@ public final class CopiedGaps {
             // A waypoint names the event before it. If that hasn't come, a file is missing.
             boolean isAfterHole = excerpt.isWaypoint() && last != null && excerpt.compareKey(last) > 0;
             if (excerpt.isLost()) {
-                through = Position.max(through, excerpt.missingThrough());
+                lostThrough = Position.max(lostThrough, excerpt.missingThrough());
             } else if (isAfterHole || excerpt.marksHole()) {
-                through = Position.max(through, excerpt.key());
+                damagedThrough = Position.max(damagedThrough, excerpt.key());
             }
             last = last == null ? excerpt.key() : Position.max(last, excerpt.key());
         }
@@ -31,6 +32,11 @@ public final class CopiedGaps {
 
     /** The end of the last gap; {@link Position#ZERO} if there is none. */
     public Position through() {
-        return through;
+        return Position.max(lostThrough, damagedThrough);
+    }
+
+    /** The end of the last gap for unreadable or missing files, which a repair may still fill. */
+    public Position damagedThrough() {
+        return damagedThrough;
     }
 }

@@ -265,7 +265,7 @@ class TierIT {
     }
 
     @ParameterizedTest
-    @ValueSource(doubles = {0, 0.5, 1})
+    @ValueSource(doubles = {0.25, 0.5, 1})
     void aDamagedNewestSegmentHidesNoOlderEvents(double place) throws IOException {
         StreamArchive archive = files.open(dir.resolve("archive"));
         serve(archive);

@@ -34,6 +34,8 @@ public final class ArchiveTotals {
     public int fileBefore = RollFiles.NONE;
     /** Number of events since the last waypoint. An excerpt without events counts as one. */
     public long sinceWaypoint;
+    /** Only in the marker of a pruning: true if these events have moved to the tier, and haven't expired. */
+    public boolean isMoved;
 
     /** The range of the archive that must be read to restore the requests of producers. */
     public final ProducerBounds producers = new ProducerBounds();

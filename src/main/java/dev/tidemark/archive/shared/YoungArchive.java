@@ -276,6 +276,11 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
+    public boolean hasMovedFiles() {
+        return ofFolder(ArchiveReader::hasMovedFiles, false);
+    }
+
+    @Override
     public long newestFileBytes() {
         return ofFolder(ArchiveReader::newestFileBytes, 0L) + recentBytes();
     }
@@ -417,8 +422,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public @Nullable ArchiveTotals beforeLostFiles() {
-        return queue.findFolder(id) instanceof ArchiveCopy.Source files ? files.beforeLostFiles() : null;
+    public ArchiveTotals pruned() {
+        return queue.findFolder(id) instanceof ArchiveCopy.Source files ? files.pruned() : new ArchiveTotals();
     }
 
     @Override

@@ -59,7 +59,7 @@ public final class CleanClose {
                     String.valueOf(stripe),
                     JsonArray.of(count.uncounted(), count.events(), count.lost(), count.voided()));
         });
-        return new JsonObject()
+        JsonObject json = new JsonObject()
                 .put("format", 1)
                 .put("cycle", end.cycle)
                 .put("count", end.count)
@@ -71,8 +71,8 @@ public final class CleanClose {
                 .put("ordinals", ordinals)
                 .put("counts", counts)
                 .put("producers_from", end.producers.from().entryId())
-                .put("producers_through", end.producers.through().entryId())
-                .encode();
+                .put("producers_through", end.producers.through().entryId());
+        return (end.isMoved ? json.put("moved", true) : json).encode();
     }
 
     /** Reads the marker; null if there is none that can be trusted. */
@@ -111,6 +111,7 @@ public final class CleanClose {
         end.earlierBytes = json.getLong("earlier_bytes", 0L);
         end.fileBefore = json.getInteger("file_before", RollFiles.NONE);
         end.sinceWaypoint = json.getLong("since_waypoint", 0L);
+        end.isMoved = json.getBoolean("moved", false);
         Map<Integer, StripeCount> stripes = new TreeMap<>();
         JsonObject counts = json.getJsonObject("counts", new JsonObject());
         for (Map.Entry<String, Object> stripe : json.getJsonObject("ordinals", new JsonObject())) {

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.store;
 
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
@@ -8,7 +9,6 @@ import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -26,13 +26,15 @@ import java.util.List;
  * @param earliest oldest event that still exists; {@link Position#ZERO} if there is none
  * @param removed the gaps before that event: first the pruned range, then the lost one; empty if no file is missing
  *     there
+ * @param areMoved true if the pruned files have moved to the tier, and haven't expired
  */
-record MissingFiles(long events, long bytes, long lostEvents, Position earliest, List<Gap> removed) {
-    static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of());
+record MissingFiles(long events, long bytes, long lostEvents, Position earliest, List<Gap> removed, boolean areMoved) {
+    static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of(), false);
 
     /** The missing events of an archive without files. */
     static MissingFiles all(ArchiveTotals pruned) {
-        return new MissingFiles(pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned));
+        return new MissingFiles(
+                pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned), pruned.isMoved);
     }
 
     /**
@@ -64,7 +66,7 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
                 // 3. Nothing is missing. But a sweep may have shrunk the previous file since this waypoint recorded its
                 // size.
                 if (file == first) {
-                    missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned))
+                    missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned), pruned.isMoved)
                             .and(new ArchiveTotals(), before, pruned);
                 } else if (before.fileBefore != lease.cycle(file - 1)) {
                     missing = missing.and(totals(lease, file - 1), before, pruned);
@@ -86,15 +88,7 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
 
     /** The parts that are missing before the oldest file. */
     private static List<Gap> removed(ArchiveTotals before, ArchiveTotals pruned) {
-        List<Gap> removed = new ArrayList<>();
-        Position expired = Position.min(pruned.last, before.last);
-        if (expired.isAfter(Position.ZERO)) {
-            removed.add(new Gap(Position.ZERO, expired, Gap.Reason.EXPIRED));
-        }
-        if (before.last.isAfter(expired)) {
-            removed.add(new Gap(expired, before.last, Gap.Reason.DAMAGED));
-        }
-        return List.copyOf(removed);
+        return new Beginning(pruned.last, before.last).gaps();
     }
 
     /**
@@ -111,17 +105,18 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
                 bytes + Math.max(0, next.earlierBytes - held.earlierBytes - held.end),
                 lostEvents + Math.max(0, next.sum(StripeCount::events) - accounted),
                 earliest,
-                removed);
+                removed,
+                areMoved);
     }
 
     /** Adds bytes that the totals count, but that a sweep has freed. */
     private MissingFiles freed(long more) {
-        return new MissingFiles(events, bytes + more, lostEvents, earliest, removed);
+        return new MissingFiles(events, bytes + more, lostEvents, earliest, removed, areMoved);
     }
 
     /** This with another oldest event. */
     MissingFiles from(Position first) {
-        return new MissingFiles(events, bytes, lostEvents, first, removed);
+        return new MissingFiles(events, bytes, lostEvents, first, removed, areMoved);
     }
 
     /** The first event of a file; {@link Position#ZERO} if it has none that can be read. */

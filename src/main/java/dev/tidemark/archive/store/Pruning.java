@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,9 +103,16 @@ public final class Pruning {
      * @param bytesMax files are removed until at most this many bytes remain; a large long file may stay longer
      * @param keptMs a file always stays if it has events within this many milliseconds before W; 0 for no such rule
      * @param through a file always stays if it has a later event
+     * @param moves true if the files up to an event move to the tier, and don't expire
      */
     static Pruning find(
-            ReaderLease lease, RollRule rule, Position olderThan, long bytesMax, long keptMs, Position through) {
+            ReaderLease lease,
+            RollRule rule,
+            Position olderThan,
+            long bytesMax,
+            long keptMs,
+            Position through,
+            Predicate<Position> moves) {
         ArchiveTotals end = lease.view().end();
         long endMs = rule.newestTime(end.cycle, end.last).ms();
         Position keepFrom = keptMs == 0 ? Position.MAX : Position.before(endMs - keptMs);
@@ -153,6 +161,9 @@ public final class Pruning {
                 left = rest;
             }
             start = before;
+        }
+        if (cut != null) {
+            cut.isMoved = moves.test(cut.last);
         }
         return new Pruning(
                 cut,

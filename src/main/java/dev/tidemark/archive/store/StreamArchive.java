@@ -190,6 +190,11 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
+    public boolean hasMovedFiles() {
+        return view.missing().areMoved();
+    }
+
+    @Override
     public long bytes() {
         return view.bytes();
     }
@@ -676,8 +681,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                 return next;
             }
             Position end = verify();
-            Pruning pruning =
-                    files.read(lease -> Pruning.find(lease, folder.rule(), olderThan, bytesMax, keptMs, through));
+            Pruning pruning = files.read(lease -> Pruning.find(
+                    lease, folder.rule(), olderThan, bytesMax, keptMs, through, last -> archive.moves(id(), last)));
             // A start restores the producers' requests from the last checkpoint and the events after it. If this range
             // begins in a file that is about to be pruned, first write and publish a new checkpoint at the archive's
             // end. That write leads to free space, so it may use a part of the disk's reserve.
@@ -845,9 +850,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
-    public @Nullable ArchiveTotals beforeLostFiles() {
-        boolean areLost = removed().stream().anyMatch(gap -> gap.reason() == Gap.Reason.DAMAGED);
-        return areLost && !id.name().isShared() ? Pruning.readMarker(path()) : null;
+    public ArchiveTotals pruned() {
+        return Pruning.readMarker(path());
     }
 
     /** True if the archive was read or written since the last call. */

@@ -8,6 +8,7 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.StreamVisits;
@@ -87,6 +88,9 @@ public class TieredStorage extends DiskStorage {
                 .ifPresent(queue ->
                         young.queue().inTier().setCopy(new UploadedQueue(store, queue.id(), dependencies.clock())));
         rules = new TierRules(tier.trimmable(), tier.prunableFiles(), tier.removableLocally(), options.localMaxAgeMs());
+        if (options.localMaxAgeMs() != Units.NONE) {
+            dependencies.opened().archive().moveFilesWhen(tier::has);
+        }
     }
 
     // ---- the rules that a cluster changes

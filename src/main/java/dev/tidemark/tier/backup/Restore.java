@@ -693,7 +693,7 @@ public final class Restore {
         List<String> damage = new ArrayList<>();
         try {
             Segment segment = Segment.open(store, part.object());
-            segment.each(segment.lastStart(needed), new Segment.Taker() {
+            segment.eachBlock(segment.lastStart(needed), new Segment.Taker() {
                 @Override
                 public void take(byte[] excerpts) {
                     archive.take(excerpts);

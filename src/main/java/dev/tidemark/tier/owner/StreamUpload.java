@@ -130,6 +130,7 @@ final class StreamUpload {
                 // The lowest bit keeps the time from being 0, which means "no lag".
                 behindSinceNs = nowNs | 1;
             }
+            objects.reportMissingSegments(id(), archive, source.erased());
             return objects.moveSafeMark(id(), archive);
         } catch (RuntimeException e) {
             LOG.debug("{} was just deleted: {}", id(), e.getMessage());

@@ -1,5 +1,7 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -36,14 +38,27 @@ final class TierIndex {
 
     private volatile boolean loaded;
 
+    /** True if no server has used the tier before. The operator has then given up the files in any earlier tier. */
+    private volatile boolean isNew;
+
     /** False until the tier was listed for the first time. Its content is unknown before that. */
     boolean isLoaded() {
         return loaded;
     }
 
-    void loaded(Map<StreamObjects, Copied> found) {
+    void loaded(Map<StreamObjects, Copied> found, boolean isNewTier) {
+        isNew = isNewTier;
         streams.putAll(found);
         loaded = true;
+    }
+
+    /**
+     * The events that are gone from a local archive, judged as if the tier had none of them. Files that have moved to
+     * the tier count as expired only as far as the tier's pruning marker reaches.
+     */
+    Beginning goneFrom(ArchiveReader local, SegmentChain segments) {
+        Beginning onDisk = Beginning.of(local.removed());
+        return local.hasMovedFiles() && !isNew ? new Beginning(segments.skipped(), onDisk.missing()) : onDisk;
     }
 
     Copied of(StreamId stream) {

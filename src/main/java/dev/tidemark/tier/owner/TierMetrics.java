@@ -1,6 +1,11 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.tier.NameList;
+import dev.tidemark.tier.StreamObjects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
@@ -31,6 +36,9 @@ public final class TierMetrics {
     private volatile String trouble = "";
 
     private volatile String deletionTrouble = "";
+
+    /** The streams whose older events are missing in the tier. */
+    private final Set<StreamId> lacking = ConcurrentHashMap.newKeySet();
 
     /** True if due streams wait for the limit of uploads per minute. */
     private volatile boolean limited;
@@ -71,6 +79,17 @@ public final class TierMetrics {
         }
         failures.increment();
         deletionTrouble = why;
+    }
+
+    void setLacking(StreamId stream, boolean lacks) {
+        if (!lacks) {
+            lacking.remove(stream);
+        } else if (lacking.add(stream)) {
+            LOG.error(
+                    "{}: segments are missing in {}log/ of the tier",
+                    stream,
+                    StreamObjects.of(stream).folder());
+        }
     }
 
     void deletesAgain() {
@@ -150,6 +169,11 @@ public final class TierMetrics {
         if (isLagging()) {
             return "the tier lags: " + behind
                     + (limited ? "; tier.uploads_per_minute or cluster.uploads_per_minute holds them back" : "");
+        }
+        NameList names = new NameList();
+        lacking.stream().map(StreamId::name).sorted().forEach(name -> names.add(name.toString()));
+        if (!names.isEmpty()) {
+            return "segments are missing in the tier, so readers of these streams get a gap: " + names;
         }
         return deletionTrouble.isEmpty() ? "" : "needless objects stay in the tier: " + deletionTrouble;
     }

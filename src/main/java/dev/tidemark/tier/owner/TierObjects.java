@@ -3,12 +3,12 @@ package dev.tidemark.tier.owner;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.Erasure;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
@@ -226,7 +226,7 @@ class TierObjects {
                 .filter(StreamObjects::isOfQueue)
                 .toList();
         owner.outdated().forEach(deletions::soon);
-        index.loaded(copied);
+        index.loaded(copied, newest.isEmpty());
     }
 
     /**
@@ -278,6 +278,23 @@ class TierObjects {
     }
 
     /**
+     * Lets health name a stream whose events have moved to the tier and are missing there.
+     *
+     * @param erased the stream's horizon
+     */
+    void reportMissingSegments(StreamId stream, ArchiveReader archive, Position erased) {
+        SegmentChain segments = index.of(stream).segments();
+        Position begin = archive.hasMovedFiles() ? localBegin(archive) : Position.ZERO;
+        boolean hasHole = begin.isAfter(erased)
+                && segments.holes().stream()
+                        .anyMatch(hole ->
+                                hole.after().isBefore(begin) && hole.through().isAfter(erased));
+        boolean endsEarly = begin.isAfter(Position.max(erased, segments.through()))
+                && index.goneFrom(archive, segments).isLost();
+        metrics.setLacking(stream, hasHole || endsEarly);
+    }
+
+    /**
      * Removes damaged segments from the end of the copy in the index. Called when this server first meets a stream.
      *
      * <p>Suppose that the last segment has the ids 100 to 200, and is damaged. A data directory that was filled from
@@ -311,6 +328,7 @@ class TierObjects {
     void bury(StreamId stream) throws IOException {
         records.storeTombstone(stream, owner.isOfCluster() ? tombstones : null);
         index.forget(stream);
+        metrics.setLacking(stream, false);
         feet.remove(StreamObjects.of(stream));
     }
 
@@ -422,19 +440,16 @@ class TierObjects {
 
     /**
      * True if retention has removed local events that the tier lacks. Lost files don't count: the tier may have the
-     * only copy of their events.
+     * only copy of their events. Nor do files that have moved to the tier.
      */
     static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
-        return archive.removed().stream()
-                .anyMatch(gap -> gap.reason() == Gap.Reason.EXPIRED && gap.to().isAfter(copied));
+        return !archive.hasMovedFiles()
+                && Beginning.of(archive.removed()).recorded().isAfter(copied);
     }
 
     /** The position up to which events are gone from the local disk; {@link Position#ZERO} if none are. */
     private static Position localBegin(ArchiveReader archive) {
-        List<Gap> removed = archive.removed();
-        return removed.isEmpty()
-                ? Position.ZERO
-                : removed.get(removed.size() - 1).to();
+        return Beginning.of(archive.removed()).missing();
     }
 
     /**
@@ -507,6 +522,7 @@ class TierObjects {
             // If the new segment replaces an old one, it must have all events of the old one. Give the reader the old
             // end, so that hasAllOfEarlier() can check that below.
             copy.setEarlierEnd(segments.through());
+            copy.judgeBeginningBy(() -> index.goneFrom(archive, segments).gaps());
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             // Erased events are uploaded as blanks.
             copy.blank(erasure);

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedBlocks;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.StreamCheck;
@@ -19,11 +20,10 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.owner.TierIndex.Copied;
-import dev.tidemark.tier.segment.BlankedSegment;
+import dev.tidemark.tier.segment.ReadableSegment;
 import dev.tidemark.tier.segment.SegmentBlocks;
 import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -86,10 +86,7 @@ final class TieredArchive implements ArchiveReader {
 
     /** Everything up to here is gone from the local disk; {@link Position#ZERO} if nothing is. */
     private Position localBegin() {
-        List<Gap> removed = local.removed();
-        return removed.isEmpty()
-                ? Position.ZERO
-                : removed.get(removed.size() - 1).to();
+        return Beginning.of(local.removed()).missing();
     }
 
     /**
@@ -111,8 +108,9 @@ final class TieredArchive implements ArchiveReader {
      *
      * @param isUnknown true if events are gone from the local disk, and it isn't known yet whether the tier has them
      * @param copied the copy; null if it doesn't serve any such events
+     * @param segments the copy's segments, also if they serve no such events
      */
-    private record Older(boolean isUnknown, @Nullable Copied copied) {
+    private record Older(boolean isUnknown, @Nullable Copied copied, SegmentChain segments) {
         CopiedPages.@Nullable Start start() {
             return copied == null ? null : copied.start();
         }
@@ -126,7 +124,8 @@ final class TieredArchive implements ArchiveReader {
         // of a copy that has those events must have been read.
         return new Older(
                 !localBegin.equals(Position.ZERO) && (!isLoaded || (continues && copied.start() == null)),
-                continues ? copied : null);
+                continues ? copied : null,
+                copied.segments());
     }
 
     /**
@@ -227,12 +226,13 @@ final class TieredArchive implements ArchiveReader {
             return List.of();
         }
         if (start == null) {
-            return local.removed();
+            return index.goneFrom(local, older.segments()).gaps();
         }
-        // With the tier, only the events before the copy's start are gone.
-        return start.after().equals(Position.ZERO)
-                ? List.of()
-                : List.of(new Gap(Position.ZERO, start.after(), Gap.Reason.EXPIRED));
+        // With the tier, only the events before the copy's start are gone. The first waypoint records their removal,
+        // unless segments are missing before it.
+        SegmentChain segments = older.segments();
+        boolean adjoins = !segments.first().range().after().isAfter(segments.skipped());
+        return new Beginning(adjoins ? start.after() : segments.skipped(), start.after()).gaps();
     }
 
     @Override
@@ -449,22 +449,11 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
-        SegmentChain.Part part = segmentAfter(after);
-        if (part == null) {
+        if (segmentAfter(after) == null) {
             return null;
         }
-        // The segment has no erased events, or has blanks for them already. Return it as it is stored.
-        if (part.range().blanked(erasure).equals(part.range())) {
-            return cache.pieces(part.object());
-        }
-        BlankedSegment blanked = new BlankedSegment(cache, part, erasure);
-        return () -> {
-            try {
-                return blanked.next();
-            } catch (IOException e) {
-                throw SegmentBlocks.unreachable(e);
-            }
-        };
+        SegmentBlocks blocks = new SegmentBlocks(index.of(stream).segments(), cache);
+        return ReadableSegment.after(after, blocks, Beginning.of(removed()), generation, erasure);
     }
 
     private Chunk noEvents() {
@@ -478,7 +467,9 @@ final class TieredArchive implements ArchiveReader {
 
     @Override
     public ArchiveCopy copy(Position after) {
-        return local.copy(after);
+        ArchiveCopy copy = local.copy(after);
+        copy.judgeBeginningBy(this::removed);
+        return copy;
     }
 
     @Override

@@ -180,9 +180,14 @@ public final class Segment {
         SegmentCodec.checkHead(bytes(0, SegmentCodec.HEAD_BYTES));
     }
 
-    /** Reads the segment from a block on. */
+    /** Checks the head, and reads the segment from a block on. */
     public void each(int from, Taker taker) throws IOException {
         checkHead();
+        eachBlock(from, taker);
+    }
+
+    /** Reads the segment from a block on. No event depends on the head, so its damage doesn't matter here. */
+    public void eachBlock(int from, Taker taker) throws IOException {
         List<Block> blocks = foot.blocks();
         long at = from == 0 ? SegmentCodec.HEAD_BYTES : at(from);
         byte[] fetched = NOTHING;

@@ -5,6 +5,9 @@ import dev.tidemark.archive.CopiedBlocks;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,18 +20,26 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentBlocks implements CopiedBlocks {
     private final SegmentChain segments;
     private final SegmentCache cache;
+    private final Map<SegmentChain.Part, String> damage = new LinkedHashMap<>();
 
     public SegmentBlocks(SegmentChain segments, SegmentCache cache) {
         this.segments = segments;
         this.cache = cache;
     }
 
+    /** The segments in which reads have met damage so far, each with the first cause. */
+    public Map<SegmentChain.Part, String> damage() {
+        return Collections.unmodifiableMap(damage);
+    }
+
     /** The segment of that number; null if it is damaged. */
-    private @Nullable Segment segment(int number) {
+    @Nullable
+    Segment segment(int number) {
         ObjectStore.Stored object = segments.parts().get(number).object();
         try {
             return cache.segment(object);
         } catch (SegmentCodec.Damaged e) {
+            damage.putIfAbsent(segments.parts().get(number), e.getMessage());
             return null;
         } catch (IOException e) {
             throw unreachable(e);
@@ -94,6 +105,7 @@ public final class SegmentBlocks implements CopiedBlocks {
         try {
             return segment == null ? null : cache.block(segment, address.block());
         } catch (SegmentCodec.Damaged e) {
+            damage.putIfAbsent(segments.parts().get(address.segment()), e.getMessage());
             return null;
         } catch (IOException e) {
             throw unreachable(e);

@@ -1,5 +1,6 @@
 package dev.tidemark.tier.segment;
 
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
@@ -185,6 +186,19 @@ public record SegmentChain(List<Part> parts, Position skipped) {
             whole++;
         }
         return whole == parts.size() ? this : new SegmentChain(parts.subList(0, whole), skipped);
+    }
+
+    /** The range of each run of missing segments, with the epoch of the segment after it. */
+    public List<Range> holes() {
+        List<Range> holes = new ArrayList<>();
+        Position at = skipped;
+        for (Part next : parts) {
+            if (new Beginning(at, next.range.after()).isLost()) {
+                holes.add(new Range(at, next.range.after(), next.range.epoch()));
+            }
+            at = next.range.through();
+        }
+        return holes;
     }
 
     /** Id of the last event; {@link Position#ZERO} if there is none. */
