@@ -863,6 +863,7 @@ paths:
                 properties:
                   stream: {type: string}
                   watermark: {$ref: '#/components/schemas/EventIdOrNull'}
+                  last_run: {type: integer, format: int64, description: 'The time that retention trusts, in Unix milliseconds. Only while the clock or an id is far ahead of it. Backups keep it.'}
         '400': {$ref: '#/components/responses/Problem'}
         '401': {$ref: '#/components/responses/Problem'}
         '404': {$ref: '#/components/responses/Problem'}

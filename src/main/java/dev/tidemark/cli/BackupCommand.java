@@ -10,6 +10,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.backup.BackupJob;
 import dev.tidemark.tier.backup.BackupSource;
+import dev.tidemark.tier.backup.LastRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,8 +61,15 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
         HttpBackupSource source = new HttpBackupSource(client);
         List<BackupSource.Listed> streams = source.streams();
         try {
-            BackupJob job = new BackupJob(source, new DirectoryStore(directory), this);
-            job.run(streams);
+            DirectoryStore store = new DirectoryStore(directory);
+            BackupJob job = new BackupJob(source, store, this);
+            try {
+                job.run(streams);
+            } finally {
+                if (source.lastRunMs().get() >= 0) {
+                    LastRunFile.write(store, source.lastRunMs().get());
+                }
+            }
             return new Outcome(streams.size(), job.bytesStored(), job.failures());
         } catch (BackupSource.Unreachable e) {
             throw e.failure();

@@ -17,10 +17,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The requests of a backup, over HTTP. */
-record HttpBackupSource(TidemarkClient client) implements BackupSource {
+/**
+ * The requests of a backup, over HTTP.
+ *
+ * @param lastRunMs receives the {@code last_run} of the newest fold's response; 0 if that had none, and -1 before the first
+ */
+record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements BackupSource {
+    HttpBackupSource(TidemarkClient client) {
+        this(client, new AtomicLong(-1));
+    }
+
     List<Listed> streams() {
         return StreamsCommand.all(client).stream().map(HttpBackupSource::listed).toList();
     }
@@ -38,8 +47,11 @@ record HttpBackupSource(TidemarkClient client) implements BackupSource {
 
     @Override
     public Position fold(Part part) throws IOException {
-        return translatingErrors(
-                () -> position(part, JsonFields.of(body(part, "POST", "fold")).text("watermark")));
+        return translatingErrors(() -> {
+            JsonFields folded = JsonFields.of(body(part, "POST", "fold"));
+            lastRunMs.set(folded.number("last_run", 0));
+            return position(part, folded.text("watermark"));
+        });
     }
 
     @Override

@@ -311,6 +311,10 @@ final class StreamRoutes {
         exchange.body.discard(() -> exchange.on(part.folds().foldNow(name), watermark -> {
             JsonOut json =
                     new JsonOut(512).ascii("{\"stream\":").string(name.owner().value());
+            long lastRunMs = part.folds().lastRunMs();
+            if (lastRunMs != 0) {
+                json.ascii(",\"last_run\":").number(lastRunMs);
+            }
             exchange.json(
                     200,
                     json.ascii(",\"watermark\":")

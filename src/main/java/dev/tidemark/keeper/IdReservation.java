@@ -2,6 +2,7 @@ package dev.tidemark.keeper;
 
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
@@ -33,9 +34,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * the lead grows, so that repeated kills don't push ids ever further ahead ({@link #stepMs}). After a clean stop, each
  * stream simply continues after its own last id.
  *
- * <p>A limit far ahead of the clock was written while a clock was wrong. A start ignores such a limit if the last
- * acknowledged entry of each stripe is known for certain, and no old write can still arrive in Redis. Each stripe then
- * continues above its own last entry, so only stripes that stored events at the wrong time stay ahead.
+ * <p>A limit far ahead of the clock was written while a clock was wrong. A start ignores such a limit after a clean
+ * stop, or if the last acknowledged entry of each stripe is known for certain and no old write can still arrive in
+ * Redis. Each stripe then continues above its own last entry, so only stripes that stored events at the wrong time stay
+ * ahead.
  *
  * <p>This class also holds the other facts that an opening needs about the <i>predecessor</i>, the process that had the
  * shard before: whether it stopped cleanly, its frontiers ({@link Stop}), its last acknowledged entries, and whether
@@ -71,8 +73,14 @@ public final class IdReservation {
      */
     private final long startMs;
 
-    /** The predecessor's limit as it was stored; {@link EventId#LAST_MS} if that time isn't plausible. */
+    /**
+     * The predecessor's limit as it was stored, or a far higher one that an earlier start has ignored; {@link
+     * EventId#LAST_MS} if that time isn't plausible.
+     */
     private final long furthestMs;
+
+    /** The time at which frontiers begin after a kill. It is {@link #startMs}, unless the predecessor began far ahead. */
+    private final long firstFrontiersMs;
 
     private final boolean cleanStart;
 
@@ -80,8 +88,8 @@ public final class IdReservation {
     private final boolean first;
 
     /**
-     * The predecessor's frontiers, if it stopped cleanly. Otherwise only {@link Stop#ms} is used, and is the time at
-     * which the predecessor's ids began.
+     * The predecessor's frontiers, if it stopped cleanly. Otherwise {@link Stop#ms} is the time at which the
+     * predecessor's frontiers began, and only later ones are listed.
      */
     private final Stop stop;
 
@@ -139,14 +147,25 @@ public final class IdReservation {
         this.store = store;
         this.clock = clock;
         // The stored limit is far ahead of the clock, and can be ignored safely; see the class comment.
-        boolean needless = alone && acknowledged.isExact() && startMs > clock.wallMs() + AHEAD_MS_MAX;
-        // Even if the limit is ignored, start no earlier than the predecessor did (stop.ms()). Its frontiers may have
-        // stood there, and a frontier must never go back.
-        this.startMs = needless ? Math.max(clock.wallMs() + AHEAD_MS, stop.ms()) : plausible(startMs, clock.wallMs());
-        this.furthestMs = startMs < CheckedClock.END_MS ? startMs : EventId.LAST_MS;
+        long nowMs = clock.wallMs();
+        boolean isSet = clock.trouble().isEmpty();
+        boolean needless = ((alone && acknowledged.isExact()) || (isSet && cleanStart && stop.folded()))
+                && isFarAhead(startMs, nowMs);
+        long stoppedMs = isSet && isFarAhead(stop.ms(), nowMs) ? 0 : stop.ms();
+        this.startMs = needless ? Math.max(nowMs + AHEAD_MS, stoppedMs) : plausible(startMs, nowMs);
+        // Even if the limit is ignored, frontiers start no earlier than those of a killed predecessor did (stop.ms()),
+        // because a frontier must never go back.
+        firstFrontiersMs = needless && !cleanStart ? Math.max(this.startMs, stop.ms()) : this.startMs;
+        long highestMs = isFarAhead(store.highestMs(), startMs) ? store.highestMs() : startMs;
+        this.furthestMs = highestMs < CheckedClock.END_MS ? highestMs : EventId.LAST_MS;
         this.cleanStart = cleanStart;
         first = startMs == 0;
         this.stop = stop;
+    }
+
+    /** True if only a wrong clock explains that a time lies so far after another. */
+    public static boolean isFarAhead(long ms, long ofMs) {
+        return ms > ofMs + AHEAD_MS_MAX;
     }
 
     /**
@@ -182,12 +201,27 @@ public final class IdReservation {
         return startMs;
     }
 
+    /** {@link #startMs()}, or a later time for a restored stream whose ids were ahead of the clock. */
+    public long startMs(StreamId stream) {
+        return Math.max(startMs, store.restoredBelowMs(stream.generation()));
+    }
+
+    /** The time below which all earlier processes have assigned their ids, even under a wrong clock. */
+    public long earlierIdsBelowMs() {
+        return Math.max(startMs, furthestMs);
+    }
+
     /**
      * The first millisecond that new ids of any stream may have. It is 0 after a clean stop: each stream then continues
      * after its own ids, even if other streams are ahead of the clock.
      */
     public long mintFromMs() {
         return cleanStart ? 0 : startMs;
+    }
+
+    /** {@link #mintFromMs()}, or a later time for a restored stream whose ids were ahead of the clock. */
+    public long mintFromMs(StreamId stream) {
+        return Math.max(mintFromMs(), store.restoredBelowMs(stream.generation()));
     }
 
     /**
@@ -203,17 +237,20 @@ public final class IdReservation {
      * members. Readers may have seen the order as final up to there, so new events must lie above it.
      */
     public Position frontierAtStart(StreamId stream, int stripes, long windowMs) {
-        if (cleanStart) {
-            return stop.frontier(stream, windowMs, clock.wallMs());
-        }
-        Position frontier = EventId.lastBefore(startMs);
+        Position newest = Position.ZERO;
         for (int i = 0; i < stripes && startMs < furthestMs; i++) {
-            // Reached only if the predecessor's limit was ignored, so that startMs doesn't bound the old frontier. A
+            // Reached only if a limit was ignored, so that neither startMs nor the clock bounds the old frontier. A
             // frontier never passes the newest entry of its stream, so that entry is the bound.
-            frontier = Position.max(
-                    frontier, acknowledged.of(new StripeId(stream, i)).entry());
+            newest = Position.max(
+                    newest, acknowledged.of(new StripeId(stream, i)).entry());
         }
-        return frontier;
+        if (cleanStart) {
+            return Position.max(
+                    stop.frontier(stream, windowMs, clock.wallMs()),
+                    Position.min(newest, stop.frontier(stream, windowMs, stop.ms())));
+        }
+        Position listed = stop.frontiers().getOrDefault(stream, Position.ZERO);
+        return Position.max(EventId.lastBefore(firstFrontiersMs), Position.max(newest, listed));
     }
 
     /** The streams' frontiers, to be stored at a clean stop. Call it when all appends have their responses. */
@@ -270,9 +307,12 @@ public final class IdReservation {
             frontiers = Map.copyOf(frontiers);
         }
 
-        /** The latest time of a frontier. */
-        long highestMs(long nowMs) {
-            return frontiers.values().stream().mapToLong(Position::ms).reduce(Math.min(ms, nowMs), Math::max);
+        /** The latest time of a frontier, with or without those that are far ahead. */
+        long highestMs(long nowMs, boolean withFarAhead) {
+            return frontiers.values().stream()
+                    .mapToLong(Position::ms)
+                    .filter(frontierMs -> withFarAhead || !isFarAhead(frontierMs, nowMs))
+                    .reduce(Math.min(ms, nowMs), Math::max);
         }
 
         /**
@@ -308,7 +348,9 @@ public final class IdReservation {
      * the last loss.
      */
     public long lostBelowMs(StreamRecord stream) {
-        return lossMark != 0 && stream.afterLoss() == lossMark ? 0 : lostBelowMs;
+        return lostBelowMs == 0 || (lossMark != 0 && stream.afterLoss() == lossMark)
+                ? 0
+                : Math.max(lostBelowMs, store.restoredBelowMs(stream.id().generation()));
     }
 
     /** The {@link StreamRecord#afterLoss} of streams that are created now. */
@@ -409,8 +451,10 @@ public final class IdReservation {
             return;
         }
         // The limit must also lie above earlier frontiers, because after a kill, frontiers begin at the limit.
-        frontiersMs = Math.max(frontiersMs, Math.max(startMs, stop.highestMs(clock.wallMs())));
-        long fromMs = Math.max(Math.max(ms, limitMs), frontiersMs);
+        // Frontiers that are far ahead are stored for their own streams, so that they don't move all others.
+        long nowMs = clock.wallMs();
+        frontiersMs = Math.max(frontiersMs, Math.max(firstFrontiersMs, stop.highestMs(nowMs, false)));
+        long fromMs = Math.max(Math.max(ms, limitMs), Math.max(frontiersMs, stop.highestMs(nowMs, true)));
         long target = moves ? fromMs + stepMs(fromMs, stepsFromMs()) : fromMs;
         store.store(target, frontiersMs).onComplete(stored -> {
             if (stored.succeeded()) {
@@ -440,6 +484,16 @@ public final class IdReservation {
          * then measured against Redis's clock, so the limit moves in smaller steps.
          */
         default long clockLeadMs() {
+            return 0;
+        }
+
+        /** The highest limit that was ever stored; 0 if that is unknown. */
+        default long highestMs() {
+            return 0;
+        }
+
+        /** A time above the old server's ids, for a stream that was ahead of the clock at its restore; otherwise 0. */
+        default long restoredBelowMs(Generation stream) {
             return 0;
         }
     }

@@ -12,4 +12,9 @@ public interface FoldRequests {
      * @return the watermark afterwards, which is at least the frontier at the time of the request. Fails with a {@link dev.tidemark.event.id.Problem}
      */
     Future<Position> foldNow(StreamName name);
+
+    /** For backups: the time that retention trusts, if the clock or any id is far ahead of it; otherwise 0. */
+    default long lastRunMs() {
+        return 0;
+    }
 }

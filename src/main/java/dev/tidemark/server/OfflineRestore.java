@@ -8,6 +8,7 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.RestoredLastRun;
 import dev.tidemark.archive.shared.SharedFiles;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.StreamRecord;
@@ -24,6 +25,7 @@ import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.backup.LastRunFile;
 import dev.tidemark.tier.backup.Restore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,6 +94,7 @@ public final class OfflineRestore {
             Restore restore = new Restore(backup, report, Clock.system(), notes);
             restore.writeLongFilesIn(data);
             data.fillArchive(restore::run);
+            RestoredLastRun.write(data, LastRunFile.read(backup));
             if (acceptsLoss) {
                 notes.accept(acceptLoss(data, restore.withoutEnd()));
             }

@@ -42,6 +42,7 @@ import dev.tidemark.read.audit.Audits;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.retention.LifetimeRound;
 import dev.tidemark.retention.MemoryPressure;
 import dev.tidemark.retention.RetentionVerticle;
@@ -576,7 +577,17 @@ public final class Shard {
                 many,
                 new CollectedReads(reads, new VertxLoops(vertx)),
                 ManyStreamPorts.of(streams, options.keeperLimits().idleMs()),
-                this::foldNow,
+                new FoldRequests() {
+                    @Override
+                    public Future<Position> foldNow(StreamName name) {
+                        return Shard.this.foldNow(name);
+                    }
+
+                    @Override
+                    public long lastRunMs() {
+                        return ids.lastRunIfBehindIdsMs();
+                    }
+                },
                 new Erasures((name, member) -> recorder, reads, this::foldNow),
                 groups,
                 journals.overview(groups),

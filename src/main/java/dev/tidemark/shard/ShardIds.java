@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.AcceptedLoss;
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Progress;
+import dev.tidemark.archive.data.RestoredLastRun;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Generation;
@@ -20,6 +21,7 @@ import dev.tidemark.shard.recovery.AcknowledgedEntries;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.ProgressMarks;
 import dev.tidemark.shard.recovery.RecoveredState;
+import dev.tidemark.shard.recovery.StreamsAhead;
 import dev.tidemark.shard.state.OpenedState;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -115,6 +117,14 @@ public final class ShardIds {
          */
         default void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {}
 
+        /**
+         * The restored streams that are ahead of the clock. A cluster's streams share one bound, because a member's
+         * frontier may lie beyond its own events. Blocking I/O.
+         */
+        default StreamsAhead streamsAhead(Position newest, Clock clock) {
+            return StreamsAhead.none(newest);
+        }
+
         /** The state of ids and frontiers that a clean stop stores for the next owner. */
         IdReservation.Stop stop(IdReservation ids, Collection<KeeperStream> streams);
     }
@@ -157,15 +167,21 @@ public final class ShardIds {
         file = opened.data().reservation();
         archived = Position.max(opened.archive().newest(), opened.young().newest());
         Evidence.Reserved reserved = Evidence.Reserved.in(file);
+        StreamsAhead ahead =
+                reserved.last() == null ? store.streamsAhead(archived, clock) : StreamsAhead.none(archived);
+        Position newest = ahead.othersNewest();
+        if (!ahead.equals(StreamsAhead.none(archived))) {
+            file.setRestoredAhead(ahead.idsBelowMs(), archived.ms());
+        }
         retentionClock = new RetentionClock(
-                clock, lastRunMs(reserved.last()), options.streams().pauseMsMax());
+                clock, lastRunMs(reserved.last(), newest), options.streams().pauseMsMax());
         file.setRunClock(retentionClock::believedMs);
         // Everything that is known of the previous owner. The fifth argument is hadStreams: streams that may have come
         // from a tier show that there was such an owner.
         Evidence evidence = new Evidence(
                 reserved,
                 Evidence.Acknowledged.in(acknowledged),
-                archived,
+                newest,
                 Evidence.Redis.of(opened.live().facts())
                         .withForgottenYoung(opened.young().areForgotten()),
                 hasTier
@@ -201,6 +217,16 @@ public final class ShardIds {
                     public long clockLeadMs() {
                         return store.clockLeadMs();
                     }
+
+                    @Override
+                    public long highestMs() {
+                        return file.highestMs();
+                    }
+
+                    @Override
+                    public long restoredBelowMs(Generation stream) {
+                        return file.restoredBelowMs(stream);
+                    }
                 },
                 clock,
                 new AcknowledgedEntries(acknowledged, before.lastIsKnown(), this::isRedisOlder),
@@ -211,14 +237,27 @@ public final class ShardIds {
      * The time at which the shard was last known to be running. The reservation file lacks that time if an older
      * version wrote it, after a restore, and after a loss of Redis. The newest other known time is used then.
      */
-    private long lastRunMs(ReservationFile.@Nullable Reservation last) {
+    private long lastRunMs(ReservationFile.@Nullable Reservation last, Position newest) {
         if (file.lastRunMs() != 0) {
             return file.lastRunMs();
+        }
+        long restoredMs = last == null ? RestoredLastRun.in(opened.data()) : 0;
+        if (restoredMs != 0) {
+            return restoredMs;
         }
         long reservedMs = last == null ? 0 : Math.max(last.highMs(), last.stoppedMs());
         return opened.listing().streams().stream()
                 .mapToLong(StreamRecord::createdMs)
-                .reduce(Math.max(reservedMs, archived.ms()), Math::max);
+                .reduce(Math.max(reservedMs, newest.ms()), Math::max);
+    }
+
+    /**
+     * The time that retention trusts, if the clock or any id is far ahead of it; otherwise 0. The newest event would
+     * then mislead a restored server.
+     */
+    long lastRunIfBehindIdsMs() {
+        long believedMs = retentionClock.believedMs();
+        return IdReservation.isFarAhead(ids.furthestMs(), believedMs + RetentionClock.STORED_EVERY_MS) ? believedMs : 0;
     }
 
     /**
@@ -377,6 +416,7 @@ public final class ShardIds {
                     // cover a later loss.
                     if (!hasReserved) {
                         AcceptedLoss.remove(opened.data());
+                        RestoredLastRun.remove(opened.data());
                         hasReserved = true;
                     }
                 })))

@@ -14,6 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +71,8 @@ public final class ReservationFile {
 
     /** Supplies the value of {@link #lastRunMs} for each write. Returns 0 until {@link #setRunClock} is called. */
     private volatile LongSupplier runsAtMs = () -> 0;
+
+    private volatile Map<Generation, Long> restoredAhead = Map.of();
 
     ReservationFile(Path file) {
         this.file = file;
@@ -155,6 +158,7 @@ public final class ReservationFile {
             }
             highestMs = json.getLong("highest_ms", 0L);
             lastRunMs = json.getLong("last_run_ms", 0L);
+            restoredAhead = restoredAhead(json.getJsonObject("restored_ahead", new JsonObject()));
             JsonObject marks = json.getJsonObject("progress", new JsonObject());
             progress = new Progress(marks.getLong("writes", 0L), marks.getLong("beat", 0L), marks.getLong("start", 0L));
             return new Reservation(
@@ -245,6 +249,34 @@ public final class ReservationFile {
         runsAtMs = believedMs;
     }
 
+    /**
+     * Lists the streams whose ids were ahead of the clock when this directory was restored, each with a time above the
+     * old server's ids. Each later write repeats the list, for streams that haven't been opened yet.
+     *
+     * @param newestMs the time of the newest restored event
+     */
+    public synchronized void setRestoredAhead(Map<Generation, Long> idsBelowMs, long newestMs) {
+        restoredAhead = Map.copyOf(idsBelowMs);
+        highestMs = idsBelowMs.values().stream().reduce(Math.max(highestMs, newestMs + 1), Math::max);
+    }
+
+    /** A stream's time in the list of {@link #setRestoredAhead}; 0 if it has none. Doesn't block; any thread. */
+    public long restoredBelowMs(Generation stream) {
+        return restoredAhead.getOrDefault(stream, 0L);
+    }
+
+    private static Map<Generation, Long> restoredAhead(JsonObject json) {
+        Map<Generation, Long> streams = new HashMap<>();
+        for (String name : json.fieldNames()) {
+            Generation generation = Generation.parseOrNull(name);
+            if (generation == null || !(json.getValue(name) instanceof Number belowMs)) {
+                throw new IllegalArgumentException("no generation with a time: " + name);
+            }
+            streams.put(generation, belowMs.longValue());
+        }
+        return Map.copyOf(streams);
+    }
+
     /** The progress that was last read or written. Doesn't block; any thread. */
     public Progress progress() {
         return progress;
@@ -291,6 +323,11 @@ public final class ReservationFile {
         long runMs = runsAtMs.getAsLong();
         if (runMs != 0) {
             json.put("last_run_ms", runMs);
+        }
+        if (!restoredAhead.isEmpty()) {
+            Map<String, Object> streams = new TreeMap<>();
+            restoredAhead.forEach((stream, belowMs) -> streams.put(stream.toString(), belowMs));
+            json.put("restored_ahead", new JsonObject(streams));
         }
         JsonArray frontiers = new JsonArray();
         reservation

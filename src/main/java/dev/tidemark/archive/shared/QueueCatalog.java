@@ -126,6 +126,11 @@ public final class QueueCatalog implements YoungStreams {
         return rows.streams().size() - (int) moved;
     }
 
+    /** The newest event of all young streams; {@link Position#ZERO} if there is none. */
+    public Position newest() {
+        return rows.streams().stream().map(row -> row.summary().last()).reduce(Position.ZERO, Position::max);
+    }
+
     public boolean isEmpty() {
         return rows.streams().isEmpty();
     }

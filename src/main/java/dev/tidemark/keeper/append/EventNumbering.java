@@ -90,7 +90,7 @@ public final class EventNumbering {
         mint.startAfter(opened.lastPossible);
         // New ids must lie after those that an earlier process may have assigned, and after those of a deleted stream
         // of the same name.
-        context.raiseIdTime(reservation.mintFromMs());
+        context.raiseIdTime(reservation.mintFromMs(stream.id()));
         context.raiseIdTime(stream.idsFromMs);
         if (opened.lastOrdinal == 0 && !reservation.isAllFolded()) {
             // The stream is empty, and the previous process didn't stop cleanly with everything folded. It may just

@@ -440,7 +440,7 @@ public final class StripeOpening {
         return new StripeEvidence(
                 new Stripe(index, stream.stripes(), stream.isYoung(), stream.createdHere() || finish != null),
                 new Start(
-                        EventId.lastBefore(reservation.startMs()),
+                        EventId.lastBefore(reservation.startMs(stream.id())),
                         reservation.isAllFolded(),
                         EventId.lastBefore(Math.max(suspectedMs, isRedisOlder ? reservation.startMs() : 0))),
                 archived,

@@ -2,9 +2,11 @@ package dev.tidemark.shard.recovery;
 
 import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.runtime.Clock;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -204,11 +206,13 @@ public record RecoveredState(
      * opened meanwhile.
      *
      * @param highMs the new limit of ids
-     * @param fromMs the time at which this owner's ids and frontiers begin
+     * @param fromMs the time at which this owner's ids and frontiers begin. Later frontiers are listed
      * @param redis run id of the Redis whose loss would lose acknowledged events
      */
     public Reservation running(long highMs, long fromMs, String redis) {
-        return new Reservation(highMs, false, redis, fromMs, lostBelowMs, lossMark, Map.of());
+        Map<StreamId, Position> later = new HashMap<>(stop.frontiers());
+        later.values().removeIf(frontier -> frontier.ms() <= fromMs);
+        return new Reservation(highMs, false, redis, fromMs, lostBelowMs, lossMark, later);
     }
 
     /** The reservation that the new owner stores at a clean stop. */

@@ -30,6 +30,7 @@ import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.ProgressMarks;
+import dev.tidemark.shard.recovery.StreamsAhead;
 import dev.tidemark.shard.storage.DiskStorage;
 import dev.tidemark.shard.storage.Storage;
 import dev.tidemark.shard.storage.TieredStorage;
@@ -101,7 +102,10 @@ public final class LocalState implements ShardState {
                                         queue -> store.map(tier -> new UploadedQueue(tier, queue, machine.clock())));
                                 young.queue().upkeep().completeIndex();
                                 StreamRecords.Listing folders = new FolderReconciler(young.queue()).of(all);
-                                return new Listed(young, folders, accepted(data, folders, archive, machine.clock()));
+                                return new Listed(
+                                        young,
+                                        folders,
+                                        accepted(data, folders, young.queue(), archive, machine.clock()));
                             })
                             .compose(onDisk -> !filled.isCompared
                                     ? Future.succeededFuture(onDisk)
@@ -181,7 +185,7 @@ public final class LocalState implements ShardState {
 
     /**
      * The streams on disk: the shared queue, the folders, and the result of
-     * {@link #accepted(DataDirectory, StreamRecords.Listing, Archive, Clock)}.
+     * {@link #accepted(DataDirectory, StreamRecords.Listing, SharedQueue, Archive, Clock)}.
      */
     private record Listed(
             SharedFiles.Opened young, StreamRecords.Listing folders, Map<StreamRecord, Position> accepted) {}
@@ -192,15 +196,17 @@ public final class LocalState implements ShardState {
      * keep new ids there through any later start. Blocking I/O.
      */
     private static Map<StreamRecord, Position> accepted(
-            DataDirectory data, StreamRecords.Listing folders, Archive archive, Clock clock) {
+            DataDirectory data, StreamRecords.Listing folders, SharedQueue queue, Archive archive, Clock clock) {
         AcceptedLoss loss = AcceptedLoss.in(data);
         Map<StreamRecord, Position> positions = new LinkedHashMap<>();
         if (loss != null) {
-            Position fence =
-                    EventId.lastBefore(IdReservation.above(archive.newest().ms(), clock.wallMs()));
+            StreamsAhead ahead = StreamsAhead.find(archive, folders.streams(), queue, clock);
+            long nowMs = clock.wallMs();
             folders.streams().stream()
                     .filter(record -> !loss.except().contains(record.id().generation()))
-                    .forEach(record -> positions.put(record, fence));
+                    .forEach(record -> positions.put(
+                            record,
+                            EventId.lastBefore(ahead.idsBelowMs(record.id().generation(), nowMs))));
         }
         return positions;
     }
@@ -333,6 +339,15 @@ public final class LocalState implements ShardState {
     @Override
     public Future<Void> keepDeletion(StreamId stream) {
         return deleted.add(stream);
+    }
+
+    @Override
+    public StreamsAhead streamsAhead(Position newest, Clock clock) {
+        return StreamsAhead.find(
+                openedState.archive(),
+                openedState.listing().streams(),
+                openedState.young().queue(),
+                clock);
     }
 
     @Override
