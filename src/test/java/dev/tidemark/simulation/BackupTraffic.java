@@ -38,7 +38,7 @@ final class BackupTraffic {
     private final Model model;
     private final Writers writers;
     private final Races races;
-    private final List<ErasingClient> erasers;
+    private final Erasers erasers;
     private final Backups backups;
     private final Others others;
 
@@ -48,7 +48,7 @@ final class BackupTraffic {
             Model model,
             Writers writers,
             Races races,
-            List<ErasingClient> erasers,
+            Erasers erasers,
             Backups backups,
             Others others) {
         this.erasers = erasers;
@@ -73,10 +73,11 @@ final class BackupTraffic {
         if (!leaving.isEmpty() && dice.oneIn(2)) {
             var unused = backups.run(true, dice.oneIn(3) ? new SlowReader(leaving) : new Trapped(leaving));
         } else {
-            if (!erasers.isEmpty() && dice.oneIn(2)) {
+            if (dice.oneIn(2)) {
                 // The files still have these payloads when the backup reads them.
-                erasers.forEach(ErasingClient::grow);
-                erasers.forEach(ErasingClient::erase);
+                ErasingClient eraser = erasers.any();
+                eraser.grow();
+                eraser.erase();
                 others.pause(500);
             }
             if (dice.oneIn(5)) {
@@ -113,9 +114,9 @@ final class BackupTraffic {
                     }
                 }
             }
-            if (copied.equals(ErasingClient.NAME) && dice.oneIn(requestsOneIn)) {
+            if (!erasers.of(copied).isEmpty() && dice.oneIn(requestsOneIn)) {
                 others.pause(0);
-                erasers.forEach(dice.oneIn(2) ? ErasingClient::erase : ErasingClient::appendAndFold);
+                erasers.of(copied).forEach(dice.oneIn(2) ? ErasingClient::erase : ErasingClient::appendAndFold);
             }
             if (dice.oneIn(stepsOneIn)) {
                 others.pause(0);
@@ -136,9 +137,7 @@ final class BackupTraffic {
                         overtake(stream);
                     }
                 }
-                if (copied.equals(ErasingClient.NAME)) {
-                    erasers.forEach(ErasingClient::eraseAny);
-                }
+                erasers.of(copied).forEach(ErasingClient::eraseAny);
                 world.time.run(dice.nextInt(dice.oneIn(3) ? 2_900 : 300));
             });
         }

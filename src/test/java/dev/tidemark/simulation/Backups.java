@@ -53,6 +53,9 @@ final class Backups {
     /** The content of the store at its last restore. */
     private Map<StreamName, RestoredStream> restored = Map.of();
 
+    /** {@link Model#losses} at that restore. */
+    private long restoredAtLosses;
+
     /** The warnings of all runs, and the notes of restores. */
     final List<String> warnings = new ArrayList<>();
 
@@ -213,7 +216,33 @@ final class Backups {
             restored = hasStream ? offline(() -> RestoredStream.allOf(store, scratch())) : Map.of();
             world.count("backups that were restored and read");
             promises.checkRestored(restored, before, claims);
+            for (RestoredStream stream : restored.values()) {
+                checkErased(stream, stream);
+                checkStaysErased(before.get(stream.record().id().name()), stream);
+            }
             checkDeletedReturn(before.values());
+            restoredAtLosses = model.losses();
+        }
+    }
+
+    /** No restored file has a payload that a record lists as erased, although the backup's older segments do. */
+    private void checkErased(RestoredStream listing, RestoredStream stream) {
+        Set<Remains.Mark> erased = model.payloads.erasedIn(listing.record());
+        if (!erased.isEmpty()) {
+            world.count("searches of a restored directory");
+            var left = stream.remains().placesOf(erased);
+            world.check(
+                    left.isEmpty(),
+                    "the restore of %s brings back %.900s",
+                    stream.record().id(),
+                    left);
+        }
+    }
+
+    /** Only a loss on the server undoes an erasure that a backup has had. */
+    private void checkStaysErased(RestoredStream earlier, RestoredStream stream) {
+        if (earlier != null && (!model.hasLostData() || restoredAtLosses == model.losses())) {
+            checkErased(earlier, stream);
         }
     }
 
@@ -237,6 +266,8 @@ final class Backups {
             world.count("deleted streams that were restored");
             world.check(found != null && found.record().id().equals(id), "the deleted %s doesn't come back", id);
             promises.checkKeeps(earlier, found);
+            checkErased(found, found);
+            checkStaysErased(earlier, found);
         }
     }
 

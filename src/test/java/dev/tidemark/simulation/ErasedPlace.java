@@ -1,13 +1,12 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.Archive;
-import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
-import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.simulation.machine.World;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
@@ -53,7 +52,7 @@ enum ErasedPlace {
                                     .find(stream.name().journal())
                             != null;
                 case FINISHED -> stream.finish() != null;
-                case AGING -> stream.record().settings().containsKey(Setting.ARCHIVE_MAX_AGE);
+                case AGING -> stream.record().settings().containsKey(Setting.EVENT_MAX_AGE);
             };
             if (applies) {
                 all.add(place);
@@ -63,10 +62,8 @@ enum ErasedPlace {
     }
 
     private static boolean hasFolder(Site site, KeeperStream stream) {
-        int shard = site.shardOf(stream.name(), 0);
-        var data = site.ownerOf(shard).configuration.get(ConfigurationKey.DATA);
-        var root = site.plan.inCluster() ? data.resolve(LocalShards.folder(shard)) : data;
-        return Files.exists(Archive.folderOf(root.resolve("archive"), stream.id()));
+        Path directory = site.directoryOf(site.shardOf(stream.name(), 0));
+        return Files.exists(Archive.folderOf(directory.resolve("archive"), stream.id()));
     }
 
     @Override

@@ -10,6 +10,10 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
+import dev.tidemark.group.Take;
 import dev.tidemark.ingest.AppendRequest;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.read.ReadRequest;
@@ -20,6 +24,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
+import dev.tidemark.simulation.Remains.Mark;
 import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -39,16 +44,36 @@ import java.util.stream.Stream;
 
 /**
  * A client that appends to a stream of its own, and erases there: single events, and those before an id or a cursor. Readers run beside the
- * erasures. No later read has an erased payload, and no other event changes.
+ * erasures. No later read has an erased payload, and no other event changes. The client of a collection erases the copies of another's
+ * events instead. {@link ErasedPayloads} checks the sweeps.
  */
 final class ErasingClient {
     static final String BLANK = "{erased:true}";
-    static final StreamName NAME = new StreamName("oblivious");
     /** Most reads of one reader beside an erasure. */
     private static final int READS_MAX = 12;
 
-    /** Looks, 5 s apart, until a node has removed the directory of a shard that it has lost. */
-    private static final int OUSTED_LOOKS = 8;
+    private static final long AGE_MS_MAX = 3_600_000;
+
+    /** The features that an erasure may meet in its stream. */
+    enum Habit {
+        /** Appends little, so that the stream stays young, becomes idle, and moves at times. */
+        QUIET(Map.of("live_max_age", "2s")),
+        /** A group takes events, and never acknowledges them. */
+        CONSUMES(Map.of()),
+        /** The server erases old events by itself. */
+        AGES(Map.of("event_max_age", AGE_MS_MAX + "ms")),
+        /** Has a lifetime, which no run reaches. */
+        EXPIRES(Map.of("expire_after", "365d")),
+        FINISHES(Map.of("finish_after_idle", "35s"));
+
+        private final Map<String, Object> settings;
+
+        Habit(Map<String, Object> settings) {
+            this.settings = settings;
+        }
+    }
+
+    final StreamName name;
 
     private final World world;
     private final Site site;
@@ -56,6 +81,9 @@ final class ErasingClient {
     private final StreamKind kind;
     private final ScriptedClient client;
     private final Map<String, Object> settings;
+    private final Set<Habit> habits;
+    /** The client whose events this one's collection copies; null for an ordinary stream. */
+    private ErasingClient source;
 
     private final NavigableMap<Position, String> events = new TreeMap<>();
     /** The cursors of the appends. */
@@ -64,25 +92,42 @@ final class ErasingClient {
     private final Set<Position> tried = new HashSet<>();
 
     private final Set<Position> erased = new HashSet<>();
+    /** The erasures that no loss may undo any more. */
+    private final Set<Position> erasedForGood = new HashSet<>();
+
     private Position triedThrough = Position.ZERO;
     private Position erasedThrough = Position.ZERO;
+    /** {@link Model#losses} when the confirmed erasures were sent. */
+    private long losses;
+
     private boolean exists;
     private int sent;
     private int erasedMember;
 
-    ErasingClient(World world, Site site, Model model, StreamKind kind) {
+    ErasingClient(World world, Site site, Model model, String name, StreamKind kind, Set<Habit> habits) {
         this.world = world;
         this.site = site;
         this.model = model;
+        this.name = new StreamName(name);
         this.kind = kind;
+        this.habits = habits;
         client = new ScriptedClient(world, site);
         settings = new TreeMap<>(kind.settings);
+        habits.forEach(habit -> settings.putAll(habit.settings));
         if (kind == StreamKind.WINDOWED && world.planDice.oneIn(2)) {
             settings.put("stripes", 2);
         }
         if (!world.planDice.oneIn(3)) {
             settings.put("tail_capacity", 1);
         }
+    }
+
+    /** A client for a collection of this client's stream. */
+    ErasingClient ofCollection(String collection) {
+        ErasingClient copies = new ErasingClient(world, site, model, collection, StreamKind.PLAIN, Set.of());
+        copies.source = this;
+        copies.settings.put("collect", name.value());
+        return copies;
     }
 
     static String text(Position id) {
@@ -99,30 +144,50 @@ final class ErasingClient {
             eraseOne();
         } else if (dice < 8) {
             eraseOld();
+        } else if (habits.contains(Habit.CONSUMES) && dice == 8) {
+            take();
         } else {
             read();
         }
     }
 
     void look() {
-        ErasedPlace.count(world, site, NAME);
+        ErasedPlace.count(world, site, name);
     }
 
-    /** Gives the stream enough events for a folder of its own. */
+    /** Gives the stream more events, which are enough for a folder of its own unless it is quiet. */
     void grow() {
         if (!exists) {
             create();
         }
         for (int left = exists ? 3 : 0; left > 0; left--) {
-            append(40);
+            append(batchSize());
         }
         site.owner.await("a fold", fold());
+    }
+
+    private int batchSize() {
+        return habits.contains(Habit.QUIET) ? 1 : 40;
+    }
+
+    /** Makes a young stream move to its folder, or leave the shared queue. */
+    Future<?> outgrow() {
+        if (!exists || !habits.contains(Habit.QUIET)) {
+            return appendAndFold();
+        }
+        if (world.oneIn(3)) {
+            append(40);
+        }
+        for (int left = 5; left > 0; left--) {
+            world.time.runUntil(appendAndFold()::isComplete, 200);
+        }
+        return appendAndFold();
     }
 
     /** Lets the newest file of the member with the last erasure grow. */
     Future<?> appendAndFold() {
         if (exists) {
-            append(texts(40), erasedMember);
+            append(texts(batchSize()), erasedMember);
             world.time.run(kind.hasWindow() ? 1_100 : 0);
         }
         return fold();
@@ -150,17 +215,17 @@ final class ErasingClient {
     }
 
     private Future<?> fold() {
-        return site.send(NAME, "fold " + NAME, backend -> backend.folds().foldNow(NAME));
+        return site.send(name, "fold " + name, backend -> backend.folds().foldNow(name));
     }
 
     private void create() {
         exists = site.owner.await(
                 "a creation",
-                site.send(NAME, "create " + NAME, backend -> backend.ingest().put(NAME, settings)));
+                site.send(name, "create " + name, backend -> backend.ingest().put(name, settings)));
     }
 
     private void append() {
-        append(world.oneIn(2) ? 1 : 40);
+        append(world.oneIn(2) ? 1 : batchSize());
     }
 
     private void append(int count) {
@@ -168,14 +233,27 @@ final class ErasingClient {
     }
 
     private List<String> texts(int count) {
-        return Stream.generate(() -> "<<e" + sent++ + ">>").limit(count).toList();
+        // Few events of a quiet stream fill its place in the shared queue.
+        int numbers = habits.contains(Habit.QUIET) ? 6 : 0;
+        return Stream.generate(() -> "<<" + name + sent++ + (numbers == 0 ? "" : "-")
+                        + world.random
+                                .longs(numbers)
+                                .mapToObj(Long::toHexString)
+                                .collect(Collectors.joining()) + ">>")
+                .limit(count)
+                .toList();
     }
 
     private void append(List<String> batch, int member) {
+        if (source != null) {
+            source.append(batch.size() == 1 ? 1 : source.batchSize());
+            learnCopies();
+            return;
+        }
         client.connection = "c" + sent;
         client.eventTimeMs = kind.hasWindow() ? world.time.wallMs() - world.random.nextInt(900) : 0;
         var request = client.appending(
-                NAME.value(),
+                name.value(),
                 "application/x-ndjson",
                 '"' + String.join("\"\n\"", batch) + '"',
                 ProducerHeaders.NONE,
@@ -183,14 +261,57 @@ final class ErasingClient {
         site.owner.await(
                 "an append",
                 site.send(
-                                site.shardOf(NAME, member),
-                                "append to " + NAME,
-                                backend -> request.apply(kind.members() == 1 ? backend : backend.of(NAME, member)))
+                                site.shardOf(name, member),
+                                "append to " + name,
+                                backend -> request.apply(kind.members() == 1 ? backend : backend.of(name, member)))
                         .onSuccess(stored -> {
                             cursors.add(stored.cursor());
                             IntStream.range(0, batch.size())
-                                    .forEach(i -> events.put(stored.ids().get(i).position(), batch.get(i)));
+                                    .forEach(i -> stored(
+                                            stored.cursor(), stored.ids().get(i).position(), batch.get(i)));
                         }));
+    }
+
+    private void stored(Cursor in, Position id, String text) {
+        Mark mark = Mark.in(text, source != null);
+        if (mark != null) {
+            events.put(id, text);
+            model.payloads.stored(new StreamId(name, in.generation()), id, mark);
+        }
+    }
+
+    private void learnCopies() {
+        var tail = site.send("tail " + name, backend -> backend.reads().tail(name, 100, View.LIVE, 1 << 20));
+        if (site.owner.await("a tail", tail) && tail.result().complete()) {
+            cursors.add(tail.result().cursor());
+            byId(tail.result().events())
+                    .forEach((id, text) -> stored(tail.result().cursor(), id, text));
+        }
+    }
+
+    /** Takes new events, and those whose time has run out. The group may have them in memory from before their erasure. */
+    private void take() {
+        Predicate<Position> isErased = hiddenNow();
+        GroupId group = new GroupId(name, "forgetful");
+        Take some = new Take("worker", 30, 1 << 20, 0, List.of(), Take.Mode.PLAIN, world.random.nextLong() | 1);
+        var unused = site.send(
+                        "take " + group,
+                        backend -> backend.groups()
+                                .put(
+                                        group,
+                                        Start.EARLIEST,
+                                        Map.of("on_gap", "continue", "ack_wait", "1s"),
+                                        Groups.Existing.KEEP)
+                                .compose(there -> backend.groups().take(group, some)))
+                .onSuccess(taken -> {
+                    world.count("takes beside erasures");
+                    checkSome(taken.events(), isErased);
+                });
+    }
+
+    private void checkSome(List<Slice> slices, Predicate<Position> isErased) {
+        Map<Position, String> got = byId(slices);
+        check(got.keySet().stream().filter(events::containsKey).toList(), got, false, isErased);
     }
 
     private void eraseOne() {
@@ -200,12 +321,18 @@ final class ErasingClient {
     @CanIgnoreReturnValue
     private Future<?> eraseOne(Position id) {
         tried.add(id);
+        long lossesThen = forgetAfterLoss();
         erasedMember = kind.members() == 1 ? 0 : EventId.of(id).node();
-        return site.send(NAME, "erase " + id, backend -> backend.erasures().event(NAME, text(id)))
+        return site.send(name, "erase " + id, backend -> backend.erasures().event(name, text(id)))
                 .onSuccess(done -> {
                     world.note("erasures");
                     look();
-                    erased.add(id);
+                    if (isUnharmedSince(lossesThen)) {
+                        erased.add(id);
+                    }
+                    if (habits.contains(Habit.CONSUMES)) {
+                        take();
+                    }
                 });
     }
 
@@ -219,15 +346,18 @@ final class ErasingClient {
             site.owner.await("an erasure", eraseOne(passed));
         }
         triedThrough = Position.max(triedThrough, before.previous());
+        long lossesThen = forgetAfterLoss();
         Future<?> erasing = site.send(
-                        NAME,
+                        name,
                         "erase before " + bound,
-                        backend -> backend.erasures().before(NAME, bound))
+                        backend -> backend.erasures().before(name, bound))
                 .onSuccess(done -> {
                     world.note(cursor == null ? "erasures before an id" : "erasures before a cursor");
                     look();
                     // A window may still sort later appends before the bound. The erasure doesn't concern those.
-                    erasedThrough = passed == null ? erasedThrough : Position.max(erasedThrough, passed);
+                    if (passed != null && isUnharmedSince(lossesThen)) {
+                        erasedThrough = Position.max(erasedThrough, passed);
+                    }
                 });
         readBeside(erasing, true, READS_MAX);
         readBeside(erasing, world.oneIn(2), READS_MAX);
@@ -240,7 +370,7 @@ final class ErasingClient {
         List<Position> due = List.copyOf(events.keySet());
         ReadRequest all = new ReadRequest(null, null, null, null, Long.MAX_VALUE, descending, View.LIVE, true);
         Map<Position, String> got = new TreeMap<>();
-        site.send("read " + NAME, backend -> backend.reads().scan(NAME, all).compose(scan -> pull(scan, got)))
+        site.send("read " + name, backend -> backend.reads().scan(name, all).compose(scan -> pull(scan, got)))
                 .onSuccess(complete -> {
                     world.count("reads beside an erasure");
                     check(due, got, complete, isErased);
@@ -261,14 +391,11 @@ final class ErasingClient {
     /** Subscribes from the earliest event for a second. */
     private void follow() {
         Predicate<Position> isErased = hiddenNow();
-        Subscriber subscriber = new EventsOnly(slices -> {
-            Map<Position, String> got = byId(slices);
-            check(got.keySet().stream().filter(events::containsKey).toList(), got, false, isErased);
-        });
+        Subscriber subscriber = new EventsOnly(slices -> checkSome(slices, isErased));
         SubscribeRequest request =
                 new SubscribeRequest("earliest", -1, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
-        var unused = site.send("follow " + NAME, backend -> {
-            Subscription subscription = backend.reads().subscribe(NAME, request, subscriber);
+        var unused = site.send("follow " + name, backend -> {
+            Subscription subscription = backend.reads().subscribe(name, request, subscriber);
             return Future.succeededFuture(Vertx.currentContext().owner().setTimer(1_000, over -> subscription.close()));
         });
     }
@@ -288,7 +415,8 @@ final class ErasingClient {
     private void check(List<Position> due, Map<Position, String> got, boolean complete, Predicate<Position> isErased) {
         for (Position id : due) {
             String text = got.get(id);
-            boolean mayBeOld = !id.isAfter(triedThrough);
+            boolean mayBeOld = !id.isAfter(triedThrough)
+                    || (habits.contains(Habit.AGES) && id.ms() <= world.time.latestWallMs() - AGE_MS_MAX);
             world.check(
                     text == null
                             ? mayBeOld || !complete || model.hasLostData()
@@ -296,7 +424,7 @@ final class ErasingClient {
                                     ? mayBeOld || tried.contains(id)
                                     : text.equals(events.get(id)) && !isErased.test(id),
                     "%s has %s as %s; complete: %s",
-                    NAME,
+                    name,
                     id,
                     text,
                     complete);
@@ -308,17 +436,33 @@ final class ErasingClient {
         return site.hasOustedOwner() ? id -> false : erasedNow();
     }
 
+    private boolean isUnharmedSince(long lossesThen) {
+        return !model.hasLostData() || lossesThen == model.losses();
+    }
+
+    /** A loss may have undone the erasures so far. Gives the present number of losses. */
+    private long forgetAfterLoss() {
+        if (!isUnharmedSince(losses)) {
+            erased.clear();
+            erasedThrough = Position.ZERO;
+        }
+        losses = model.losses();
+        return losses;
+    }
+
     private Predicate<Position> erasedNow() {
+        long lossesThen = forgetAfterLoss();
         Set<Position> singles = Set.copyOf(erased);
         Position horizon = erasedThrough;
-        return id -> !model.hasLostData() && (singles.contains(id) || !id.isAfter(horizon));
+        return id -> erasedForGood.contains(id)
+                || (isUnharmedSince(lossesThen) && (singles.contains(id) || !id.isAfter(horizon)));
     }
 
     @CanIgnoreReturnValue
     private Future<?> read() {
         Predicate<Position> isErased = hiddenNow();
         List<Position> due = List.copyOf(events.keySet());
-        return site.send("tail " + NAME, backend -> backend.reads().tail(NAME, 5_000, View.LIVE, 1 << 20))
+        return site.send("tail " + name, backend -> backend.reads().tail(name, 5_000, View.LIVE, 1 << 20))
                 .onSuccess(tail -> check(due, byId(tail.events()), tail.complete(), isErased));
     }
 
@@ -336,36 +480,48 @@ final class ErasingClient {
             site.run(5_000);
         }
         // The files of an ousted owner stay for a while.
-        for (int looks = site.processes.size() > 1 ? OUSTED_LOOKS : 0;
-                looks > 0 && !remains().isEmpty();
-                looks--) {
-            site.run(5_000);
-        }
-        Map<Position, String> left = remains();
-        world.check(left.isEmpty(), "erased events are still there: %s", left);
+        model.payloads.awaitGone(marksOf(erasedNow()), "an ousted owner's time");
         world.count("checked sweeps");
         readAll();
     }
 
-    /** The erased events whose payloads are left, each with a place. */
-    private Map<Position, String> remains() throws IOException {
-        Map<Position, String> left = new TreeMap<>(events);
-        left.keySet().removeIf(erasedNow().negate());
-        Map<String, String> places = left.isEmpty() ? Map.of() : Remains.in(world, site);
-        left.values().retainAll(places.keySet());
-        left.replaceAll((id, text) -> places.get(text));
-        return left;
+    private Set<Mark> marksOf(Predicate<Position> wanted) {
+        return events.keySet().stream()
+                .filter(wanted)
+                .map(id -> Mark.in(events.get(id), source != null))
+                .collect(Collectors.toSet());
     }
 
-    /** Erases once more while nothing fails, checks the sweep, and deletes the stream. */
-    void end() throws IOException {
+    /** Erases the newest event, and an old one that earlier backups may have. Nothing follows, so no later fold helps the sweep. */
+    void eraseLast() {
         create();
         if (!events.isEmpty()) {
-            // Nothing follows this event, so no later fold helps its sweep.
+            site.owner.await("an erasure", eraseOne(world.oneOf(List.copyOf(events.keySet()))));
             site.owner.await("an erasure", eraseOne(events.lastKey()));
         }
+    }
+
+    /**
+     * Gives the marks of all confirmed erasures, which must hold from now on, whatever is lost.
+     *
+     * @param oneMore true to add an erasure that won't be swept yet
+     */
+    Set<Mark> eraseForGood(boolean oneMore) {
+        if (oneMore) {
+            site.owner.await("an erasure", eraseAny());
+        }
+        events.keySet().stream().filter(erasedNow()).forEach(erasedForGood::add);
+        return marksOf(erasedForGood::contains);
+    }
+
+    void checkRead() {
+        world.check(site.owner.await("a read", read()), "%s can't be read", name);
+    }
+
+    /** Checks the sweep, a read and the audit while nothing fails. */
+    void checkSettled() throws IOException {
         checkSweep();
-        world.check(site.owner.await("a read", read()), "%s can't be read", NAME);
+        checkRead();
         var audit = audit();
         if (audit.succeeded() && audit.result().mismatches() > 0 && model.hasLostData()) {
             // A loss is a mismatch until an event of the same member follows it into the archive.
@@ -373,27 +529,30 @@ final class ErasingClient {
             site.owner.await("a fold", fold());
             audit = audit();
         }
-        world.check(audit.succeeded() && audit.result().mismatches() == 0, "the audit finds %s", audit);
+        world.check(audit.succeeded() && audit.result().mismatches() == 0, "the audit of %s finds %s", name, audit);
+    }
+
+    void delete() {
         world.check(
                 site.owner.await(
                         "a deletion",
                         site.send(
-                                NAME,
-                                "delete " + NAME,
-                                backend -> backend.ingest().delete(NAME))),
+                                name,
+                                "delete " + name,
+                                backend -> backend.ingest().delete(name))),
                 "%s stays",
-                NAME);
+                name);
     }
 
     private Future<StreamAudit> audit() {
-        return site.call("audit " + NAME, backend -> backend.reads().audit(NAME));
+        return site.call("audit " + name, backend -> backend.reads().audit(name));
     }
 
     /** Also true if that can't be told now. */
     private boolean isSweeping() {
-        Future<Seam> seam = site.call("seam " + NAME, backend -> backend.reads().seam(NAME));
+        Future<Seam> seam = site.call("seam " + name, backend -> backend.reads().seam(name));
         if (seam.cause() instanceof Problem problem && problem.kind() == Problem.Kind.NOT_FOUND) {
-            world.check(model.hasLostData(), "%s is gone", NAME);
+            world.check(model.hasLostData(), "%s is gone", name);
             return false;
         }
         return !seam.succeeded()

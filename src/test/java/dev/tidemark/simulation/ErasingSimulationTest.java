@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -16,7 +17,7 @@ class ErasingSimulationTest {
         for (long seed : Seed.range(Seed.count(2)).toArray()) {
             System.out.println("-Dtidemark.seed=" + seed);
             ShardScene.play(Seeds.newWorld(seed), kind, "erase_within=1m fold_max_lag=1s", s -> {
-                ErasingClient client = new ErasingClient(s.world, s.site, s.model, stream);
+                ErasingClient client = new ErasingClient(s.world, s.site, s.model, "oblivious", stream, Set.of());
                 for (int step = 0; step < STEPS; step++) {
                     client.use();
                     s.run(s.world.random.nextInt(s.world.oneIn(3) ? 2_000 : 100));
@@ -25,7 +26,9 @@ class ErasingSimulationTest {
                     }
                 }
                 s.run(5_000);
-                client.end();
+                client.eraseLast();
+                client.checkSettled();
+                client.delete();
                 assertTrue(s.world.counts.containsKey("erasures before a cursor"));
             });
         }

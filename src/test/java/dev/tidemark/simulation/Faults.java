@@ -352,6 +352,22 @@ final class Faults {
         model.lose(true);
     }
 
+    /** Ends all processes while nothing fails, and starts with the tier alone. */
+    void startFromTier() throws IOException {
+        if (!plan.inCluster()) {
+            site.stop(false);
+            Disk.deleteTree(site.owner.machine.remains());
+        }
+        site.killAll();
+        // Commands that are under way reach the old Redis.
+        world.time.run(1_000);
+        world.note("starts from the tier");
+        world.emptyRedis();
+        model.lose(true);
+        site.start();
+        world.check(world.time.runUntil(() -> !site.isInterim(), 60_000), "the shards get no archives");
+    }
+
     private void startAgain() throws IOException {
 
         if (dice.oneIn(6)) {

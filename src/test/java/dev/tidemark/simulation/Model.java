@@ -24,6 +24,7 @@ final class Model {
     private final Plan plan;
     private final Site site;
     final SilentLosses silentLosses;
+    final ErasedPayloads payloads;
     private final Map<Generation, History> histories = new LinkedHashMap<>();
     private final Map<StreamKind, Map<Long, History.Sent>> sent = new TreeMap<>();
     /** For each name, the number of losses before its first creation that had no response. */
@@ -44,6 +45,7 @@ final class Model {
         this.plan = plan;
         this.site = site;
         silentLosses = new SilentLosses(world, site);
+        payloads = new ErasedPayloads(world, site, this);
         site.onRestart = this::restart;
     }
 

@@ -22,6 +22,7 @@ import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The operator of a cluster: asks for its status, drains nodes, and checks streams. Plays the HTTP between the nodes. */
 record Operator(World world, Site site, Model model) implements ClusterAdmin.Peers {
@@ -97,11 +98,11 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
     // ---- streams, while nothing fails
 
     /** Checks the names that any node lists, and that each member of a spread stream agrees with its head. */
-    void checkStreams(List<History> streams) {
+    void checkStreams(List<History> streams, StreamName... others) {
         List<String> names = get("the names", node -> node.names().list(List.of(""), "", 100));
         world.check(
-                names.equals(streams.stream()
-                        .map(stream -> stream.kind.stream.value())
+                names.equals(Stream.concat(streams.stream().map(stream -> stream.kind.stream), Stream.of(others))
+                        .map(StreamName::value)
                         .sorted()
                         .toList()),
                 "the cluster lists %s",

@@ -141,6 +141,11 @@ record Plan(
         return Math.min(3, shards());
     }
 
+    /** True if sweeps and compactions follow within seconds. Otherwise they come only after a pause of hours. */
+    boolean erasesSoon() {
+        return settings.containsKey("erase_within");
+    }
+
     boolean hasTier() {
         return kind != Kind.SERVER;
     }

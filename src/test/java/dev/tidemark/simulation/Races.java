@@ -20,6 +20,7 @@ import dev.tidemark.simulation.machine.World;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -40,14 +41,20 @@ final class Races {
     private final Site site;
     private final Faults faults;
     private final Traffic traffic;
-    private final List<ErasingClient> erasers;
+    private final Erasers erasers;
     /** The kinds that the plan allows; some more than once. */
     private final List<JobKind> kinds = new ArrayList<>(List.of(FOLD, READ, PRUNING));
 
     /** The stream that the present race is about. */
     private History stream;
 
-    Races(World world, Site site, Faults faults, Traffic traffic, List<ErasingClient> erasers) {
+    /** The client that erases during the present race. */
+    private ErasingClient eraser;
+
+    /** True if the job is provoked in that client's stream. */
+    private boolean isAboutEraser;
+
+    Races(World world, Site site, Faults faults, Traffic traffic, Erasers erasers) {
         this.world = world;
         dice = world.dice("races");
         plan = site.plan;
@@ -64,16 +71,12 @@ final class Races {
         if (plan.young()) {
             kinds.addAll(List.of(MOVE, MOVE));
         }
-        if (plan.young() && (plan.smallMemory() || erasesSoon())) {
+        if (plan.young() && (plan.smallMemory() || plan.erasesSoon())) {
             kinds.addAll(List.of(COMPACTION, COMPACTION, COMPACTION));
         }
-        for (int i = 0; i < 6 * erasers.size(); i++) {
-            kinds.add(SWEEP);
+        if (plan.erasesSoon()) {
+            kinds.addAll(Collections.nCopies(6, SWEEP));
         }
-    }
-
-    private boolean erasesSoon() {
-        return plan.settings().containsKey("erase_within");
     }
 
     /** Runs a race in one of so many calls. */
@@ -88,7 +91,9 @@ final class Races {
         List<History> fitting =
                 traffic.streams().stream().filter(one -> fits(one, kind)).toList();
         stream = dice.oneOf(fitting.isEmpty() || dice.oneIn(5) ? traffic.streams() : fitting);
-        world.trace("a race in " + kind + " of " + stream.id);
+        eraser = erasers.any();
+        isAboutEraser = kind == SWEEP || (kind != READ && dice.oneIn(3));
+        world.trace("a race in " + kind + " of " + (isAboutEraser ? eraser.name : stream.id));
         prepare(kind);
         Holds.Trap trap =
                 world.holds.trap(kind, kind == COPY ? 1 + dice.nextInt(4) : dice.nextInt(dice.oneIn(2) ? 5 : 25));
@@ -112,10 +117,8 @@ final class Races {
         }
         site.run(0);
         site.awaitResponses();
-        if (kind == SWEEP || kind == COMPACTION) {
-            for (ErasingClient eraser : erasers) {
-                eraser.checkSweep();
-            }
+        if (isAboutEraser && plan.erasesSoon()) {
+            eraser.checkSweep();
         }
         site.run(dice.nextInt(300));
         traffic.read();
@@ -148,8 +151,8 @@ final class Races {
 
     /** Gives the job something to work on. */
     private void prepare(JobKind kind) throws IOException {
-        if (kind == SWEEP) {
-            erasers.forEach(ErasingClient::grow);
+        if (isAboutEraser) {
+            eraser.grow();
         }
         boolean filesLeave = kind == PRUNING || kind == COPY || (kind != FOLD && dice.oneIn(5));
         if (filesLeave || kind == READ) {
@@ -181,12 +184,17 @@ final class Races {
 
     /** Gives the time in which the job should come. */
     private long provoke(JobKind kind) {
-        if (kind == SWEEP || (kind == COMPACTION && !erasers.isEmpty())) {
-            erasers.forEach(ErasingClient::erase);
+        if (kind == SWEEP || (kind == COMPACTION && isAboutEraser && plan.erasesSoon())) {
+            eraser.erase();
             return DUE_MS;
         }
-        var unused = kind == READ ? read() : appendAndFold(kind == MOVE || kind == COMPACTION ? 6 : 1);
-        if (kind == COMPACTION && erasesSoon()) {
+        if (isAboutEraser) {
+            eraser.eraseAny();
+        }
+        var unused = isAboutEraser
+                ? eraser.outgrow()
+                : kind == READ ? read() : appendAndFold(kind == MOVE || kind == COMPACTION ? 6 : 1);
+        if (kind == COMPACTION && plan.erasesSoon()) {
             traffic.delete(dice);
             return DUE_MS;
         }
@@ -214,8 +222,7 @@ final class Races {
     }
 
     private Supplier<Future<?>> anyRequest(JobKind kind) {
-        if (!erasers.isEmpty() && (kind == SWEEP || dice.oneIn(3))) {
-            ErasingClient eraser = erasers.get(0);
+        if (isAboutEraser || dice.oneIn(6)) {
             return dice.oneIn(2) ? eraser::eraseAny : eraser::appendAndFold;
         }
         return switch (dice.nextInt(6)) {
@@ -248,7 +255,7 @@ final class Races {
         world.time.runUntil(appendAndFold(1)::isComplete, 500);
         Holds.Trap second = world.holds.trap(READ, dice.nextInt(4));
         var unused = read();
-        erasers.forEach(ErasingClient::readAll);
+        eraser.readAll();
         boolean isCaught = await(second, 300);
         first.open();
         if (isCaught) {
@@ -265,8 +272,8 @@ final class Races {
         }
         for (int left = kind == COPY ? dice.nextInt(2) : 1 + dice.nextInt(3); left > 0; left--) {
             int way = dice.nextInt(12);
-            if (way < 2 && !erasers.isEmpty()) {
-                erasers.forEach(ErasingClient::erase);
+            if (way < 2) {
+                eraser.erase();
             } else if (way < 4) {
                 traffic.append();
                 world.time.run(dice.nextInt(50));
@@ -293,7 +300,7 @@ final class Races {
                 process.machine.pause();
                 world.time.run(6_000);
                 traffic.append();
-                erasers.forEach(ErasingClient::eraseAny);
+                eraser.eraseAny();
                 world.time.run(100);
                 traffic.fold();
                 world.time.run(dice.nextInt(1_900));

@@ -1,10 +1,14 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.format.Excerpt;
+import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.tier.segment.SegmentCodec;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -14,54 +18,127 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the texts like {@code <<name>>} in Redis, in the tier and in all files, also inside compressed blocks. */
 final class Remains {
     private static final Pattern MARK = Pattern.compile("<<[\\w-]+>>");
+    /** Stands before the payload of the source in a collection's copy. */
+    private static final String IN_COPY = "\"data\":\"";
+    /** Roll files are sparse, and mostly zeros. Such pages are skipped. */
+    private static final byte[] ZEROS = new byte[4 << 10];
+    /** A file's content ends before so many empty pages. */
+    private static final int EMPTY_PAGES_MAX = 64;
+
+    /** A text as an event's own payload, or within a collection's copy. */
+    record Mark(String text, boolean isCopy) {
+        /** Null if the payload has no such text. */
+        static Mark in(String payload, boolean isCopy) {
+            Matcher mark = MARK.matcher(payload);
+            return mark.find() ? new Mark(mark.group(), isCopy) : null;
+        }
+
+        @Override
+        public String toString() {
+            return (isCopy ? "the copy of " : "") + text.replaceFirst("-\\w{20,}", "");
+        }
+    }
+
     /** Each text with a place that has it. */
     final Map<String, String> found = new TreeMap<>();
 
-    private final Map<String, Set<String>> places = new TreeMap<>();
+    private final Map<Mark, Set<String>> places = new LinkedHashMap<>();
 
     static Map<String, String> in(World world, Site site) throws IOException {
-        return search(world, site).found;
+        return everywhere(world, site).found;
     }
 
     /** All places that have a text: files, names of objects, and {@code Redis}. */
     static Set<String> placesOf(String text, World world, Site site) throws IOException {
-        return search(world, site).places.getOrDefault(text, Set.of());
+        Set<String> all = new TreeSet<>();
+        everywhere(world, site)
+                .placesOf(Set.of(new Mark(text, false), new Mark(text, true)))
+                .values()
+                .forEach(all::addAll);
+        return all;
     }
 
-    private static Remains search(World world, Site site) throws IOException {
+    /** The places of those marks that were found. */
+    Map<Mark, Set<String>> placesOf(Set<Mark> wanted) {
+        Map<Mark, Set<String>> some = new LinkedHashMap<>(places);
+        some.keySet().retainAll(wanted);
+        return some;
+    }
+
+    static Remains everywhere(World world, Site site) throws IOException {
         Remains all = new Remains();
         for (Owner process : site.processes) {
-            try (Stream<Path> files = Files.walk(process.configuration.get(ConfigurationKey.DATA))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    try (InputStream in = Files.newInputStream(file)) {
-                        all.search(in.readNBytes(1 << 20), file.toString());
-                    }
-                }
-            }
+            all.searchFiles(process.configuration.get(ConfigurationKey.DATA));
         }
         for (var folder : world.folders.values()) {
-            for (var object : folder.entrySet()) {
-                if (object.getKey().endsWith(".seg") && !world.lateUploads.contains(object.getKey())) {
-                    all.searchSegment(object.getValue(), object.getKey());
+            all.searchTier(world, folder);
+        }
+        world.prefixes.forEach(all::searchRedis);
+        return all;
+    }
+
+    /** Searches every file below a directory, also temporary ones and those that were put aside. */
+    void searchFiles(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
+                byte[] content = content(file);
+                search(content, file.toString());
+                if (file.getFileName().toString().startsWith(DataDirectory.UPLOAD)) {
+                    searchUnfinishedSegment(content, file.toString());
                 }
             }
         }
-        world.prefixes.forEach(redis -> redis.image()
-                .keys()
-                .keySet()
-                .forEach(key -> redis.entries(key)
-                        .forEach(entry -> entry.events().forEach(event -> all.search(event.payload(), "Redis")))));
-        return all;
+    }
+
+    private static byte[] content(Path file) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        byte[] page = new byte[ZEROS.length];
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(file), 32 << 10)) {
+            for (int empty = 0, length;
+                    empty < EMPTY_PAGES_MAX && (length = in.readNBytes(page, 0, page.length)) > 0; ) {
+                boolean isEmpty = length == page.length && Arrays.equals(page, ZEROS);
+                // One empty page stays, because a block may end with zeros.
+                empty = isEmpty ? empty + 1 : 0;
+                all.write(page, 0, empty > 1 ? 0 : length);
+            }
+        }
+        return all.toByteArray();
+    }
+
+    private void searchUnfinishedSegment(byte[] segment, String place) {
+        try {
+            searchSegment(segment, place);
+        } catch (IOException | RuntimeException endsEarly) {
+            // The blocks up to there were searched.
+        }
+    }
+
+    void searchTier(World world, Map<String, byte[]> folder) throws IOException {
+        for (var object : folder.entrySet()) {
+            if (!object.getKey().endsWith(".seg")) {
+                search(object.getValue(), object.getKey());
+            } else if (!world.lateUploads.contains(object.getKey())) {
+                searchSegment(object.getValue(), object.getKey());
+            }
+        }
+    }
+
+    void searchRedis(FakeLiveLog redis) {
+        for (var key : redis.image().keys().keySet()) {
+            redis.entries(key).forEach(entry -> entry.events().forEach(event -> search(event.payload(), "Redis")));
+        }
     }
 
     void searchSegment(byte[] segment, String place) throws IOException {
@@ -87,15 +164,14 @@ final class Remains {
             }
             block.eachPart(event -> search(event.payload(), place));
         }
-        if (text.contains("<<")) {
-            MARK.matcher(text)
-                    .results()
-                    .filter(mark -> !inBlocks.get(mark.start()))
-                    .forEach(mark -> {
-                        found.put(mark.group(), place);
-                        places.computeIfAbsent(mark.group(), none -> new TreeSet<>())
-                                .add(place);
-                    });
+        for (int at = text.indexOf("<<"); at >= 0; at = text.indexOf("<<", at + 1)) {
+            Matcher mark = MARK.matcher(text).region(at, text.length());
+            if (!inBlocks.get(at) && mark.lookingAt()) {
+                found.put(mark.group(), place);
+                boolean isCopy = text.startsWith(IN_COPY, at - IN_COPY.length());
+                places.computeIfAbsent(new Mark(mark.group(), isCopy), none -> new TreeSet<>())
+                        .add(place);
+            }
         }
     }
 }

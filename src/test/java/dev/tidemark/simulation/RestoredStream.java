@@ -30,25 +30,34 @@ import java.util.TreeMap;
  *
  * @param gaps those that a read of the archive meets, those before its first file, and those after its last event, which a start reports
  * @param damage the findings of the restore
+ * @param remains those in all files of the restored directory
  */
-record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events, List<Gap> gaps, List<String> damage) {
+record RestoredStream(
+        StreamRecord record,
+        NavigableMap<Position, Event> events,
+        List<Gap> gaps,
+        List<String> damage,
+        Remains remains) {
 
     /** Restores a backup into a new directory, reads all that is there, and removes the directory. */
     static Map<StreamName, RestoredStream> allOf(ObjectStore backup, Path directory) throws IOException {
         Map<StreamId, List<String>> damage = new HashMap<>();
         OfflineRestore.run(backup, directory, stream -> damage.put(stream.stream(), stream.damage()), progress -> {});
+        Remains remains = new Remains();
+        remains.searchFiles(directory);
         Map<StreamName, RestoredStream> all = new TreeMap<>();
         Path root = directory.resolve("archive");
         try (Archive archives = new Archive(root, Restore.LIMITS, () -> 0)) {
             for (StreamRecord record : new StreamRecords(root).listReadOnly().streams()) {
-                all.put(record.id().name(), read(record, archives.stream(record), damage.get(record.id())));
+                all.put(record.id().name(), read(record, archives.stream(record), damage.get(record.id()), remains));
             }
         }
         Disk.deleteTree(directory);
         return all;
     }
 
-    private static RestoredStream read(StreamRecord record, StreamArchive archive, List<String> damage) {
+    private static RestoredStream read(
+            StreamRecord record, StreamArchive archive, List<String> damage, Remains remains) {
         archive.open();
         NavigableMap<Position, Event> events = new TreeMap<>();
         List<Gap> gaps = new ArrayList<>(archive.removed());
@@ -68,7 +77,7 @@ record RestoredStream(StreamRecord record, NavigableMap<Position, Event> events,
                 .map(ArchivedOrdinals::unreportedLoss)
                 .filter(Objects::nonNull)
                 .forEach(gaps::add);
-        return new RestoredStream(record, events, gaps, damage);
+        return new RestoredStream(record, events, gaps, damage, remains);
     }
 
     /** The id of the last event; zero if there is none. */

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.View;
@@ -47,7 +48,7 @@ final class ShardSimulation implements BackupTraffic.Others {
     private final Operator operator;
     private final Backups backups;
     private final List<CollectionClient> collections;
-    private final List<ErasingClient> erasers;
+    private final Erasers erasers;
     private final Races races;
     private final UnevenMembers unevenMembers;
     private final BackupTraffic backupTraffic;
@@ -72,19 +73,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 .limit(world.planDice.oneOf(List.of(0, 1, 3)))
                 .map(prefix -> new CollectionClient(world, site, model, prefix))
                 .toList();
-        erasers = Stream.of(
-                        plan.shards() >= 3 && world.planDice.oneIn(2)
-                                ? world.planDice.oneOf(List.of(StreamKind.SPREAD, StreamKind.SPREAD_WINDOWED))
-                                : world.planDice.oneOf(List.of(
-                                        StreamKind.PLAIN,
-                                        StreamKind.LARGE,
-                                        StreamKind.STRIPED,
-                                        StreamKind.WINDOWED,
-                                        StreamKind.WINDOWED)))
-                .filter(kind -> plan.settings().containsKey("erase_within")
-                        && (plan.loss() == Plan.Loss.NOTHING || world.planDice.oneIn(3)))
-                .map(kind -> new ErasingClient(world, site, model, kind))
-                .toList();
+        erasers = new Erasers(world, site, model);
         races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
         unevenMembers = new UnevenMembers(world, site, model, writers, readers);
         backupTraffic = new BackupTraffic(world, site, model, writers, races, erasers, backups, this);
@@ -106,7 +95,9 @@ final class ShardSimulation implements BackupTraffic.Others {
                 if (!collections.isEmpty() && world.oneIn(6)) {
                     world.oneOf(collections).use();
                 }
-                erasers.stream().filter(one -> world.oneIn(3)).forEach(ErasingClient::use);
+                if (world.oneIn(3)) {
+                    erasers.any().use();
+                }
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
                 races.oneIn(STEPS / 4);
                 pause(0);
@@ -130,23 +121,29 @@ final class ShardSimulation implements BackupTraffic.Others {
                 pause(9_000);
             }
             faults.crash();
+            if (!plan.erasesSoon()) {
+                // The erasures that have waited through all faults are swept now.
+                plan.settings().put("erase_within", "1m");
+                site.killAll();
+                site.start();
+            }
             pause(0);
             if (!endsIdle) {
                 streams().forEach(readers::read);
             }
             readEverything();
+            erasers.settle();
             backups.complete();
             collections.forEach(CollectionClient::end);
-            for (ErasingClient eraser : erasers) {
-                eraser.end();
-            }
             if (plan.inCluster()) {
                 operator.checkPlacement();
-                operator.checkStreams(streams());
+                operator.checkStreams(streams(), erasers.names().toArray(StreamName[]::new));
             }
-            if (!streams().isEmpty() && world.faultDice.oneIn(4)) {
-                backups.restoreAfter(this::burst, plan.shards() == 3 ? 4 : plan.shards());
-                readEverything();
+            recover();
+            erasers.delete();
+            if (world.dice("deleted erasers").oneIn(2)) {
+                // Restores them as deleted streams.
+                backups.complete();
             }
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
@@ -165,7 +162,7 @@ final class ShardSimulation implements BackupTraffic.Others {
 
         model.age();
         collections.forEach(CollectionClient::look);
-        erasers.forEach(ErasingClient::look);
+        erasers.all.forEach(ErasingClient::look);
         List<ArchiveFaults.Fault> damage = site.shards()
                 .flatMap(shard -> shard.metrics().archive().faults().all().stream())
                 .toList();
@@ -193,6 +190,7 @@ final class ShardSimulation implements BackupTraffic.Others {
         site.aimAt(site.shardOf(kind.stream, world.faultDice.nextInt(kind.members())));
         if (dice < 4 && plan.processes() > 1) {
             burst();
+            erasers.eraseSome();
             faults.disturbNode();
         } else if (dice < 76) {
             request(kind);
@@ -206,12 +204,20 @@ final class ShardSimulation implements BackupTraffic.Others {
                 faults.dieWithRedis(true);
             }
         } else if (dice < 96) {
+            erasers.eraseSome();
             if (world.oneIn(3)) {
                 burst();
                 pause(world.oneIn(2) ? 0 : 4_000);
             }
             faults.disturb();
+            if (world.faultDice.oneIn(4)) {
+                faults.disturb();
+            }
         } else {
+            erasers.eraseSome();
+            if (world.faultDice.oneIn(5)) {
+                faults.disturb();
+            }
             for (int left = world.oneIn(7) ? 4 : 1; left > 0 && site.isServed(); left--) {
                 faults.replaceOwner(this::burst);
                 checkInterim();
@@ -354,6 +360,19 @@ final class ShardSimulation implements BackupTraffic.Others {
         site.awaitResponses();
     }
 
+    /** Ends some runs with a restore, and some with a start from the tier. */
+    private void recover() throws IOException {
+        int way = world.faultDice.nextInt(3);
+        if (way == 0 && !streams().isEmpty()) {
+            erasers.outlast(
+                    "a restore", () -> backups.restoreAfter(this::burst, plan.shards() == 3 ? 4 : plan.shards()));
+            readEverything();
+        } else if (way == 1 && plan.hasTier()) {
+            erasers.outlast("a start from the tier", faults::startFromTier);
+            rest();
+        }
+    }
+
     private void readEverything() throws IOException {
         rest();
         for (History stream : streams()) {
@@ -452,5 +471,8 @@ final class ShardSimulation implements BackupTraffic.Others {
         }
         left.removeIf(name -> plan.streams().stream().noneMatch(kind -> name.contains(kind.stream.value())));
         world.check(left.isEmpty(), "deleted streams have left %s", left);
+        if (plan.loss() != Plan.Loss.QUEUE_END && plan.loss() != Plan.Loss.NEWEST) {
+            model.payloads.awaitGone(model.payloads.all(), "a deletion");
+        }
     }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,6 +69,13 @@ class ShardSimulationTest {
                 "races in folds",
                 "races in reads",
                 "checked sweeps",
+                "searches after a sweep",
+                "searches of a new owner's directory",
+                "searches of a restored directory",
+                "searches after a restore",
+                "searches after a start from the tier",
+                "searches after a deletion",
+                "takes beside erasures",
                 "the garbage is collected",
                 "a node is paused",
                 "Redis forgets a take-over",
@@ -105,6 +113,7 @@ class ShardSimulationTest {
                 "gaps that were read again",
                 "gaps: LOST"));
         Map<String, Long> counts = new TreeMap<>();
+        Set<Meetings.Pair> pairs = new HashSet<>();
         List<Executable> failures = new ArrayList<>();
         for (long seed : seeds) {
             Seeds.Result result = run(seed);
@@ -113,8 +122,10 @@ class ShardSimulationTest {
                 failures.add(() -> fail("-Dtidemark.seed=" + seed + ": " + result.failure(), result.failure()));
             }
             result.counts().forEach((what, count) -> counts.merge(what, count, Long::sum));
+            pairs.addAll(result.pairs());
         }
         System.out.println(counts);
+        System.out.println(Meetings.report(pairs));
         unmet.removeAll(counts.keySet());
         assertAll(failures);
         assertTrue(seeds.length < MEETING_ALL || unmet.isEmpty(), "no seed has met " + unmet);

@@ -2,6 +2,7 @@ package dev.tidemark.simulation;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.backend.Backend;
+import dev.tidemark.cluster.LocalShards;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
@@ -152,6 +153,12 @@ final class Site {
     /** The last server of a shard. */
     Shard shard(int number) {
         return ownerOf(number).shards.get(number);
+    }
+
+    /** The directory of a shard's last owner. */
+    Path directoryOf(int shard) {
+        Path ofProcess = ownerOf(shard).configuration.get(ConfigurationKey.DATA);
+        return plan.inCluster() ? ofProcess.resolve(LocalShards.folder(shard)) : ofProcess;
     }
 
     Stream<Shard> shards() {
