@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Checks the archive of one stream from its first file to its last. Each {@link #next} checks a bounded part, in memory
  * that doesn't grow with the archive. The check verifies each excerpt's CRC, that ids rise, and that every ordinal is
  * accounted for. Each file must continue the previous one, which reveals missing and swapped files, and those of other
- * streams. The check never writes, and doesn't use the queue library, which could write or repair. The calls block; one
+ * streams. The check never changes the files, and doesn't use the queue library, which could write or repair. The calls block; one
  * thread at a time. Other threads may append meanwhile.
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. A file's <i>start</i> is its header and first waypoint.
@@ -53,6 +53,7 @@ public final class ArchiveCheck implements StreamCheck {
     private final VerifiedEnd verified;
     private final CheckedFiles files;
     private final CheckRules rules;
+    private final RepairedCopies repaired;
     private final @Nullable OpenFiles running;
 
     /** The names of the files in which the whole check has found damage. */
@@ -90,6 +91,7 @@ public final class ArchiveCheck implements StreamCheck {
         this.excerptBytesMax = excerptBytesMax;
         this.verified = verified;
         files = new CheckedFiles(folder, excerptBytesMax);
+        repaired = new RepairedCopies(folder);
         this.running = running;
         rules = new CheckRules(folder, verified, found::add);
     }
@@ -124,7 +126,9 @@ public final class ArchiveCheck implements StreamCheck {
         for (Finding finding : found) {
             if (finding.isDamage() && !finding.file().isEmpty()) {
                 damaged.add(finding.file());
-                if (running != null) {
+                if (running != null && finding.kind() == Kind.DAMAGED) {
+                    running.damagedInside(finding.file(), finding.what());
+                } else if (running != null) {
                     running.damaged(finding.file(), finding.what());
                 }
             }
@@ -147,7 +151,15 @@ public final class ArchiveCheck implements StreamCheck {
 
     private void readStarts(int[] listed) {
         for (int i = 0; i < STEP_FILES && starts.size() < listed.length; i++) {
-            CheckedFiles.Start start = files.start(listed[starts.size()]);
+            int at = starts.size();
+            int cycle = listed[at];
+            // A file can be long only if the day after its first has no file.
+            boolean mayBeLong =
+                    folder.rule().allowsLongFiles() && (at == listed.length - 1 || listed[at + 1] > cycle + 1);
+            if (mayBeLong && verified.by() != VerifiedEnd.By.SERVER) {
+                repaired.tryRepair(cycle);
+            }
+            CheckedFiles.Start start = files.start(cycle, repaired.file(cycle));
             starts.add(start);
             bytesTotal += start.bytes();
         }
@@ -216,7 +228,7 @@ public final class ArchiveCheck implements StreamCheck {
 
     /** Number of the first excerpt of a file that may not have been fsynced. */
     private long firstUnforced(CheckedFiles.Start start) throws IOException {
-        try (RollFileScan end = new RollFileScan(folder.file(start.cycle()), excerptBytesMax)) {
+        try (RollFileScan end = new RollFileScan(repaired.file(start.cycle()), excerptBytesMax)) {
             return end.beforeLastKnown(Recovery.UNFORCED_MAX);
         }
     }
@@ -225,7 +237,7 @@ public final class ArchiveCheck implements StreamCheck {
     private long newestDay(CheckedFiles.Start start) throws IOException {
         EarlierDays days = new EarlierDays(folder.rule(), start.cycle());
         if (folder.rule().allowsLongFiles() && start.bytes() <= FrameRepair.FILE_BYTES_MAX) {
-            try (RollFileScan all = new RollFileScan(folder.file(start.cycle()), excerptBytesMax)) {
+            try (RollFileScan all = new RollFileScan(repaired.file(start.cycle()), excerptBytesMax)) {
                 for (var found = all.read(); found != RollFileScan.Found.END; found = all.read()) {
                     if (found == RollFileScan.Found.EXCERPT) {
                         days.take(all.excerpt, all.number);
@@ -242,7 +254,7 @@ public final class ArchiveCheck implements StreamCheck {
             RollFileScan open = scan;
             if (open == null) {
                 filesSeen++;
-                scan = new RollFileScan(folder.file(start.cycle()), excerptBytesMax);
+                scan = new RollFileScan(repaired.file(start.cycle()), excerptBytesMax);
                 // A file's index lists every n-th excerpt, and n is its spacing: 256 in a file for single events, and
                 // 16 in one for blocks. The rules need to know which kind this is, because a damaged block can explain
                 // any number of missing events.
@@ -260,6 +272,9 @@ public final class ArchiveCheck implements StreamCheck {
                     case EXCERPT -> rules.excerpt(open);
                     case DAMAGED -> rules.damaged(open);
                     case END -> {
+                        if (repaired.has(start.cycle())) {
+                            rules.repairable(open, files.start(start.cycle()).headerGood());
+                        }
                         rules.endOfFile(open, true);
                         closeFile(start);
                     }
@@ -274,13 +289,21 @@ public final class ArchiveCheck implements StreamCheck {
     }
 
     private void closeFile(CheckedFiles.Start start) {
-        close();
+        closeScan();
         bytesOfEarlier += start.bytes();
         file++;
     }
 
     @Override
     public void close() {
+        try {
+            closeScan();
+        } finally {
+            repaired.remove();
+        }
+    }
+
+    private void closeScan() {
         RollFileScan open = scan;
         scan = null;
         if (open != null) {

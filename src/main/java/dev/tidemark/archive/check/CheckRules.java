@@ -216,8 +216,9 @@ public final class CheckRules {
         // excerpt that may lack its fsync. In a long file, it begins no earlier than the newest day, because each day
         // begins with an fsync.
         if (start.content() == newest && verified.by() != VerifiedEnd.By.SERVER) {
-            boolean marked = verified.cycle() == newest;
-            firstUnverified = Math.max(marked ? verified.count() : unforced.first(), newestDay.first());
+            long marked = verified.cycle() == newest ? verified.count() : 0;
+            boolean hasStopped = marked > 0 && verified.by() == VerifiedEnd.By.CLEAN_STOP;
+            firstUnverified = Math.max(Math.max(marked, hasStopped ? 0 : unforced.first()), newestDay.first());
         }
         if (!start.headerGood()) {
             String what = "has another header than was written; what follows could still be read";
@@ -255,8 +256,8 @@ public final class CheckRules {
                 report(Kind.MISSING, file.cycle(), last, what);
             }
         }
-        if (!isVerified) {
-            String closed = verified.by() == VerifiedEnd.By.NOBODY
+        if (!isVerified || (verified.by() == VerifiedEnd.By.FOLD && file.content() == newest)) {
+            String closed = verified.by() != VerifiedEnd.By.CLEAN_STOP
                     ? "wasn't closed cleanly"
                     : "was written after the last clean stop";
             String what = closed + ": what stands from excerpt " + firstUnverified
@@ -267,6 +268,16 @@ public final class CheckRules {
         if (!isDuplicateFile) {
             makeFilePrevious();
         }
+    }
+
+    /** Reports that the current file was read from a repaired copy. An unfinished write may explain a wrong index. */
+    void repairable(RollFileScan scan, boolean isHeaderGood) {
+        Kind kind = isHeaderGood && scan.next > firstUnverified ? Kind.NOTE : Kind.DAMAGED;
+        report(
+                kind,
+                file.cycle(),
+                Position.ZERO,
+                "has a wrong header, index or length, which the server repairs; keep the file");
     }
 
     /** Makes the current file the previous one. */
@@ -289,7 +300,7 @@ public final class CheckRules {
             boolean fileGone = verified.cycle() != RollFiles.NONE && !usableCycles.contains(verified.cycle());
             String what = (fileGone ? missing(verified.cycle()) + ": " : "") + "the archive ends at " + id(last)
                     + "; W was " + id(verified.last())
-                    + (verified.by() == VerifiedEnd.By.SERVER ? "" : " at the last clean stop");
+                    + (verified.by() == VerifiedEnd.By.CLEAN_STOP ? " at the last clean stop" : "");
             String where = fileGone ? name(verified.cycle()) : "";
             findings.accept(new Finding(Kind.MISSING, where, Finding.NONE, last, what));
         }

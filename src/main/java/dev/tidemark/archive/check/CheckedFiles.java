@@ -92,7 +92,11 @@ final class CheckedFiles {
 
     /** Reads the start of the file with that cycle. */
     Start start(int cycle) {
-        Path file = folder.file(cycle);
+        return start(cycle, folder.file(cycle));
+    }
+
+    /** Like {@link #start(int)}, for a file that may be a copy. */
+    Start start(int cycle, Path file) {
         try {
             long size = Files.size(file);
             if (size == 0) {

@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveFaults;
 import dev.tidemark.archive.format.DiskUse;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.DamageNotes;
 import dev.tidemark.archive.store.ArchiveView;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.event.id.StreamId;
@@ -153,6 +154,7 @@ public final class QuickCheck {
         int usable = from.usable;
         int read = 0;
         long ends = from.ends;
+        CheckedFiles.Start previous = null;
         while (read < unread.length && budget.take()) {
             int cycle = unread[read++];
             CheckedFiles.Start start = files.start(cycle);
@@ -164,10 +166,21 @@ public final class QuickCheck {
             } else if (start.content() != cycle) {
                 wrong.put(name(cycle), "holds what belongs into " + name(start.content()));
             } else {
-                missingBetween(usable, start, wrong);
+                if (previous != null && PutBackFiles.isSkipped(folder, previous, start)) {
+                    wrong.put(
+                            name(cycle),
+                            "continues the stream without " + name(usable) + ", which was put back too late");
+                } else {
+                    missingBetween(usable, start, wrong);
+                }
                 usable = cycle;
+                previous = start;
             }
         }
+        new DamageNotes(folder)
+                .all()
+                .forEach((file, what) ->
+                        wrong.putIfAbsent(file, what + " (found earlier; `tidemark verify` checks again)"));
         int newest = cycles.length == 0 ? RollFiles.NONE : cycles[cycles.length - 1];
         // After a kill, the newest file may lie beyond the verified end. It isn't judged, but its size counts.
         long unjudged = newest > verified.cycle() && read == unread.length && budget.take()

@@ -4,6 +4,7 @@ import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.store.ArchiveView;
 import dev.tidemark.archive.store.CleanClose;
+import dev.tidemark.archive.store.FoldMarker;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.event.id.Position;
 import java.nio.file.Path;
@@ -24,6 +25,8 @@ public record VerifiedEnd(By by, int cycle, long count, Position last) {
         NOBODY,
         /** The marker of a clean stop. */
         CLEAN_STOP,
+        /** The marker of a fold, which a killed server has left. */
+        FOLD,
         /** The running server. Nothing after its published end is checked. */
         SERVER
     }
@@ -37,13 +40,16 @@ public record VerifiedEnd(By by, int cycle, long count, Position last) {
         return new VerifiedEnd(By.SERVER, end.cycle, end.count, end.last);
     }
 
-    /** The end according to the marker of a clean stop, if there is one. */
+    /** The end according to the newer marker, that of a clean stop or that of a fold. */
     public static VerifiedEnd ofMarker(Path folder) {
-        ArchiveTotals marker = CleanClose.read(folder);
+        ArchiveTotals stop = CleanClose.read(folder);
+        ArchiveTotals fold = FoldMarker.read(folder);
+        boolean isOfFold = fold != null && (stop == null || fold.last.isAfter(stop.last));
+        ArchiveTotals marker = isOfFold ? fold : stop;
         // Retention may have removed the file of an old marker.
         return marker == null || marker.cycle < Pruning.readMarker(folder).cycle
                 ? new VerifiedEnd(By.NOBODY, RollFiles.NONE, 0, Position.ZERO)
-                : new VerifiedEnd(By.CLEAN_STOP, marker.cycle, marker.count, marker.last);
+                : new VerifiedEnd(isOfFold ? By.FOLD : By.CLEAN_STOP, marker.cycle, marker.count, marker.last);
     }
 
     /** True if an excerpt of a file lies after the part that is checked. */

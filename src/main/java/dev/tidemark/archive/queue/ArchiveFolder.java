@@ -249,6 +249,7 @@ public final class ArchiveFolder {
     public void moveAside(Path file, String suffix) throws IOException {
         Path aside = freeName(file, suffix);
         removals.remove(() -> Files.move(file, aside));
+        new DamageNotes(this).remove(String.valueOf(file.getFileName()));
         Disk.REAL.forceDirectory(path);
         if (suffix.equals(EMPTY)) {
             LOG.info("{} has no events: kept as {}, which may be deleted", file, aside.getFileName());

@@ -7,9 +7,12 @@ import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -35,7 +38,7 @@ import java.util.TreeMap;
  *   <li>{@link #scan} walks from one good excerpt to the next, and collects their offsets. It notes each wrong frame.
  *   <li>For damaged bytes between two good excerpts, {@link #numberOf} works out how many excerpts they held.
  *       {@link #lost} divides the bytes into that many frames. Readers later see ordinary damaged excerpts there.
- *   <li>{@link #write} computes header and index from the offsets, and overwrites all words that differ, in place.
+ *   <li>{@link #plan} computes header and index from the offsets, and {@link #write} overwrites the words that differ.
  * </ol>
  *
  * <p>Good excerpts keep their offsets and numbers, so readers and the writer continue as before. An interrupted repair
@@ -109,13 +112,45 @@ public final class FrameRepair {
     static boolean run(Path path, RollRule rule, int cycle) throws IOException {
         // One channel reads and writes, because another file may take this one's name meanwhile.
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            if (isTooLarge(file)) {
-                return false;
-            }
             FrameRepair repair = new FrameRepair(file);
-            // Only the scan shows if the file is long. Other files are never changed.
-            return repair.scan() && rule.isLong(cycle, repair.lastEvent) && repair.write();
+            boolean isNeeded = repair.plan(rule, cycle);
+            if (isNeeded) {
+                repair.write();
+            }
+            return isNeeded;
         }
+    }
+
+    /** True if {@link #run} would change a file. Writes nothing. */
+    public static boolean isNeeded(Path path, RollRule rule, int cycle) throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            return new FrameRepair(file).plan(rule, cycle);
+        }
+    }
+
+    /** Copies a long file to an empty one, and repairs the copy. */
+    public static void runOnCopy(Path path, Path copy, RollRule rule, int cycle) throws IOException {
+        try (InputStream from = Files.newInputStream(path);
+                OutputStream to = Files.newOutputStream(copy)) {
+            for (int done = 0; done < FILE_BYTES_MAX; done += READ_BYTES) {
+                to.write(from.readNBytes(READ_BYTES));
+            }
+        }
+        var unused = run(copy, rule, cycle);
+    }
+
+    /** Collects the {@link #changes}. False if there are none, or if the file isn't long, which only the scan shows. */
+    private boolean plan(RollRule rule, int cycle) throws IOException {
+        if (isTooLarge(file) || !scan() || !rule.isLong(cycle, lastEvent)) {
+            return false;
+        }
+        ByteBuffer header = RollFileHeader.image(offsets).order(ByteOrder.LITTLE_ENDIAN);
+        for (int at = 0; at < header.limit(); at += Integer.BYTES) {
+            if (header.getInt(at) != bytes.getInt(at)) {
+                changes.put(at, header.getInt(at));
+            }
+        }
+        return !changes.isEmpty();
     }
 
     /**
@@ -287,19 +322,11 @@ public final class FrameRepair {
         return end <= bytes.limit();
     }
 
-    /** Builds header and index from the offsets found, and writes all words that differ. True if there was one. */
-    private boolean write() throws IOException {
-        ByteBuffer header = RollFileHeader.image(offsets).order(ByteOrder.LITTLE_ENDIAN);
-        for (int at = 0; at < header.limit(); at += Integer.BYTES) {
-            if (header.getInt(at) != bytes.getInt(at)) {
-                changes.put(at, header.getInt(at));
-            }
-        }
+    private void write() throws IOException {
         // No fsync is needed: a repair that is lost runs again.
         ByteBuffer word = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         for (Map.Entry<Integer, Integer> change : changes.entrySet()) {
             file.write(word.clear().putInt(0, change.getValue()), change.getKey());
         }
-        return !changes.isEmpty();
     }
 }

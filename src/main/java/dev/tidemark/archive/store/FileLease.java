@@ -103,7 +103,7 @@ final class FileLease extends ReaderLease {
     @Override
     void damaged(int file, String what) {
         if (files.has(cycle(file))) {
-            files.damaged(files.name(cycle(file)), what);
+            files.damagedInside(files.name(cycle(file)), what);
         }
     }
 

@@ -8,6 +8,7 @@ import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.DamageNotes;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.queue.OpenQueue;
@@ -110,6 +111,7 @@ final class FileRewrite {
             }
             Files.move(aside.file(to.cycle), old, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
             disk.forceDirectory(folder.path());
+            new DamageNotes(folder).remove(folder.files().fileName(to.cycle));
             to.count = file.copied.count;
             to.end = file.copied.end;
         }

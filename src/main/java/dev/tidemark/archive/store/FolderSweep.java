@@ -17,8 +17,10 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A file is skipped if it is damaged, or if the disk has no room for its copy; {@link #trouble} reports that. The
  * other files are still swept. A damaged long file is copied anyway, with a short filler in the place of each damaged
- * excerpt.
+ * excerpt. Last, an {@link AsideSweep} handles each damaged file that was put aside.
  *
  * <p>A <i>cycle</i> is the number of a roll file's day or hour. A {@link FileLease} keeps the files open for one
  * reader, and a {@code file} argument is an index into its list of files. The <i>queue library</i> is Chronicle Queue.
@@ -78,6 +80,11 @@ public final class FolderSweep {
     /** {@link OpenFiles#rewrites} when the copy began. A change means that the original may have been replaced. */
     private long rewrites;
 
+    /** The names of the files that were put aside, and whose sweep has begun. */
+    private final Set<String> begunAside = new HashSet<>();
+
+    private @Nullable AsideSweep asideSweep;
+
     FolderSweep(StreamArchive owner, Archive archives, ArchiveFolder folder, OpenFiles files, Erasure erasure) {
         this.owner = owner;
         this.archives = archives;
@@ -91,14 +98,17 @@ public final class FolderSweep {
     /** Does a bounded part of the work. */
     public Next step() throws IOException {
         owner.open();
-        if (owner.view().isEmpty()) {
-            return Next.CLOSE;
+        if (!begunAside.isEmpty()
+                || owner.view().isEmpty()
+                || cycle > owner.view().end().cycle) {
+            return stepAside();
         }
         try (FileLease lease = files.lease()) {
             // Find the current file, or the next one if the current cycle has none.
             int file = lease.fileOf(cycle);
             if (file >= lease.files()) {
-                return Next.CLOSE;
+                goTo(owner.view().end().cycle + 1);
+                return Next.STEP;
             }
             if (lease.cycle(file) != cycle) {
                 goTo(lease.cycle(file));
@@ -110,6 +120,36 @@ public final class FolderSweep {
         } catch (ArchiveException e) {
             skipFile(e);
         }
+        return Next.STEP;
+    }
+
+    /** Continues with the files that were put aside. */
+    private Next stepAside() throws IOException {
+        try {
+            if (asideSweep == null) {
+                String next = folder.names().stream()
+                        .filter(name ->
+                                AsideSweep.cycleOf(folder, name) != RollFiles.NONE && !begunAside.contains(name))
+                        .findAny()
+                        .orElse(null);
+                if (next == null) {
+                    return Next.CLOSE;
+                }
+                close();
+                begunAside.add(next);
+                asideSweep =
+                        new AsideSweep(owner, archives, aside, folder.path().resolve(next), erasure);
+            }
+            if (asideSweep.step()) {
+                return Next.STEP;
+            }
+        } catch (ArchiveException e) {
+            if (e.kind() != ArchiveException.Kind.DISK_FULL) {
+                throw e;
+            }
+            lackOfRoom = String.valueOf(e.getMessage());
+        }
+        close();
         return Next.STEP;
     }
 
@@ -307,6 +347,7 @@ public final class FolderSweep {
         owner.underWriteLock(() -> {
             for (String name : folder.names()) {
                 if (name.contains(ArchiveFolder.DAMAGED)
+                        && !begunAside.contains(name)
                         && RollFileHeader.isFollowedByData(folder.path().resolve(name))) {
                     damaged.add(name);
                 }
@@ -321,6 +362,11 @@ public final class FolderSweep {
         copy = null;
         if (unfinished != null) {
             unfinished.queue.release();
+        }
+        AsideSweep other = asideSweep;
+        asideSweep = null;
+        if (other != null) {
+            other.close();
         }
         Disk.deleteTree(aside.path());
     }

@@ -6,6 +6,7 @@ import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
+import dev.tidemark.archive.queue.DamageNotes;
 import dev.tidemark.archive.queue.FileChannelReader;
 import dev.tidemark.archive.queue.OpenQueue;
 import dev.tidemark.event.id.Position;
@@ -294,8 +295,18 @@ public final class OpenFiles {
         }
     }
 
+    /** Like {@link #damaged}, for damage that no quick check would find again. The shared queue repairs its own. */
+    public void damagedInside(String file, String what) {
+        damaged(file, what);
+        if (!isShared()) {
+            new DamageNotes(folder).add(file, what);
+        }
+    }
+
     /** Reports the result of a complete check: the names of the damaged files. */
     public void checked(Set<String> damaged) {
+        DamageNotes notes = new DamageNotes(folder);
+        notes.all().keySet().stream().filter(file -> !damaged.contains(file)).forEach(notes::remove);
         archive.faults().checked(owner.id(), damaged);
     }
 

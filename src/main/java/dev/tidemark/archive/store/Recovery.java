@@ -1,6 +1,7 @@
 package dev.tidemark.archive.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.check.PutBackFiles;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.EarlierDays;
@@ -106,6 +107,7 @@ public final class Recovery {
             Disk.deleteTree(folder.path().resolve(FileRewrite.DIRECTORY));
             // Rename the files whose headers would stop the queue library.
             folder.tidy(blockBytes);
+            PutBackFiles.putAside(folder);
 
             // Each turn examines the newest file. If that has nothing usable, it is renamed, and the next turn takes
             // the file before it.

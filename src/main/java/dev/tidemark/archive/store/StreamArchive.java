@@ -119,6 +119,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
 
     // Guarded by `writing`.
     private final SliceWriter writer;
+    private final FoldMarker foldMarker = new FoldMarker();
     /** The fingerprint of the published end, to verify that the files still have it. */
     private EndMark mark = EndMark.NONE;
     /**
@@ -352,6 +353,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             publish(end, ends.missing, ends.mark);
         }
         writer.startAt(end);
+        foldMarker.outdate();
         needsRepair = false;
     }
 
@@ -655,6 +657,9 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
                     .repaired(id, files.name(lost.cycle), end.sum(StripeCount::lost) - lost.sum(StripeCount::lost));
             lostEnd = lostEnd.repaired();
         }
+        if (!id.name().isShared() && lostEnd.totals() == null) {
+            foldMarker.published(path(), end, folder.rule().idsTellTime());
+        }
     }
 
     /**
@@ -873,6 +878,7 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             if (opened && !view.isEmpty() && !needsRepair && Files.isDirectory(folder.path())) {
                 // If files were lost, the marker keeps the old end, so that the next start notices the loss too.
                 CleanClose.write(folder.path(), lostEnd.or(view.end()));
+                foldMarker.remove(folder.path());
             }
             files.retire();
         } finally {

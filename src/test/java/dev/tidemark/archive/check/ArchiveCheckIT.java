@@ -127,7 +127,9 @@ class ArchiveCheckIT {
     @Test
     void anArchiveThatNeverClosedSaysWhatIsUnproven() {
         StreamArchive archive = files.open(root);
-        fold(archive, run(0, 1, 1_000));
+        // Only the first fold of a day leaves a marker.
+        fold(archive, run(0, 1, 1_000).subList(0, 10));
+        fold(archive, run(0, 1, 1_000).subList(10, 1_000));
         Checked checked = check();
         checked.assertGood();
         assertEquals(1, checked.notes().size(), () -> "notes: " + checked.notes());
