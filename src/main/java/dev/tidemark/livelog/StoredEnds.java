@@ -23,6 +23,9 @@ public interface StoredEnds {
 
     Future<Map<String, String>> all();
 
+    /** One end; empty if there is none. */
+    Future<String> of(StreamName stream);
+
     /** The table's voucher; empty if there is none. */
     Future<String> voucher();
 

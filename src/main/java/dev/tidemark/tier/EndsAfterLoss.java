@@ -2,11 +2,15 @@ package dev.tidemark.tier;
 
 import dev.tidemark.event.id.Position;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,12 +32,14 @@ import org.jspecify.annotations.Nullable;
  * @param epoch number of that claim. Only a segment that was stored under a lower number can be late
  * @param ofAllFolders true if a stream that the listing lacked counts as empty, so that all its segments are late. With
  *     false none are, and an operator can put a missing folder back
+ * @param stillLate the digests of the segments that were late before this claim, in the optional field "late". Such a
+ *     segment may stay in the tier, and the stream's end has passed it by now
  */
-record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolders) {
-    static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of(), false);
+record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolders, Set<String> stillLate) {
+    static final EndsAfterLoss NONE = new EndsAfterLoss(0, Map.of(), false, Set.of());
 
-    /** The content of a claim with the ends in a listing. */
-    static String format(TierListing listing, boolean ofAllFolders) {
+    /** The content of a claim with the ends in a listing, and with the segments that it has left out. */
+    static String format(TierListing listing, boolean ofAllFolders, List<ObjectStore.Stored> late) {
         Map<String, Position> ends = new TreeMap<>();
         for (ObjectStore.Stored object : listing.objects()) {
             StreamObjects.Range range = rangeOf(object);
@@ -46,8 +52,13 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
         }
         JsonObject json = new JsonObject();
         ends.forEach((key, end) -> json.put(key, end.entryId()));
-        return JsonObject.of("ends", json, "all", ofAllFolders, "digest", digest(json.encode()))
-                        .encode() + "\n";
+        JsonObject claim = JsonObject.of("ends", json, "all", ofAllFolders, "digest", digest(json.encode()));
+        if (!late.isEmpty()) {
+            claim.put(
+                    "late",
+                    new JsonArray(late.stream().map(EndsAfterLoss::digestOf).toList()));
+        }
+        return claim.encode() + "\n";
     }
 
     /** Parses a claim. Returns {@link #NONE} if the text is damaged, because a wrong end would drop segments. */
@@ -66,8 +77,11 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
                 }
                 ends.put(entry.getKey(), end);
             }
+            Set<String> stillLate = claim.getValue("late") instanceof JsonArray digests
+                    ? digests.stream().map(String::valueOf).collect(Collectors.toSet())
+                    : Set.of();
             // A claim without the field "all" counts as true.
-            return new EndsAfterLoss(epoch, ends, !Boolean.FALSE.equals(claim.getValue("all")));
+            return new EndsAfterLoss(epoch, ends, !Boolean.FALSE.equals(claim.getValue("all")), stillLate);
         } catch (DecodeException damaged) {
             return NONE;
         }
@@ -81,8 +95,15 @@ record EndsAfterLoss(long epoch, Map<String, Position> ends, boolean ofAllFolder
         return range != null
                 && range.epoch() != StreamObjects.EPOCH
                 && range.epoch() < epoch
-                && range.through()
-                        .isAfter(ends.getOrDefault(key(object, "/log/"), ofAllFolders ? Position.ZERO : Position.MAX));
+                && (range.through()
+                                .isAfter(ends.getOrDefault(
+                                        key(object, "/log/"), ofAllFolders ? Position.ZERO : Position.MAX))
+                        || (!stillLate.isEmpty() && stillLate.contains(digestOf(object))));
+    }
+
+    /** The digest of a segment's name without the stamp, which a sweep changes. */
+    private static String digestOf(ObjectStore.Stored segment) {
+        return digest(segment.name().replaceFirst("(_\\d{10})(_\\d+)?\\.seg$", "$1"));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.tier.segment.SegmentChain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +16,6 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -133,6 +133,17 @@ public final class TierOwner {
         return shardEpoch > 0;
     }
 
+    /** True if the last owner of a store was the single server whose data directory has this id. */
+    public static boolean wasLastOwnedBy(ObjectStore store, String id) throws IOException {
+        return lastOwner(claims(store)).endsWith("_" + id);
+    }
+
+    /** The name of the newest claim that isn't the marker of a stop; empty if there is none. */
+    private static String lastOwner(List<ObjectStore.Stored> claims) {
+        return last(
+                claims.stream().filter(claim -> !claim.name().endsWith(STOPPED)).toList());
+    }
+
     /** True if the last owner of a store was a shard's server. */
     public static boolean wasAppointed(ObjectStore store) throws IOException {
         return wasAppointed(claims(store));
@@ -243,7 +254,7 @@ public final class TierOwner {
      *     owners are late. The caller asks for that if it suspects that Redis has lost events
      */
     public void storeEnds(boolean ofAllFolders) throws IOException {
-        String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders);
+        String ends = EndsAfterLoss.format(Objects.requireNonNull(restored), ofAllFolders, late);
         // Check before, so that no known successor is overridden, and after, to see one that has claimed meanwhile.
         check();
         name = after(name, server);
@@ -299,10 +310,19 @@ public final class TierOwner {
         return claim.matches() ? Long.parseLong(claim.group(1)) : 0;
     }
 
-    /** The objects that can be deleted: old claims that {@link #listNewestClaim} has seen, and segments that came too late. */
+    /** The old claims that {@link #listNewestClaim} has seen, which can be deleted. */
     public List<String> outdated() {
-        return Stream.concat(late.stream(), claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream())
+        return claims.subList(0, Math.max(0, claims.size() - CLAIMS_KEPT)).stream()
                 .map(ObjectStore.Stored::name)
+                .toList();
+    }
+
+    /** The late segments that the last listing has left out. */
+    public List<SegmentChain.Part> late() {
+        return late.stream()
+                .filter(object -> StreamObjects.owning(object.name()) != null)
+                .map(object ->
+                        new SegmentChain.Part(object, Objects.requireNonNull(StreamObjects.Range.of(object.name()))))
                 .toList();
     }
 
@@ -410,9 +430,7 @@ public final class TierOwner {
      * successor has run, this data directory lacks that server's events and deletions, and would mix two histories.
      */
     public String whyOutdated() throws IOException {
-        List<ObjectStore.Stored> real =
-                claims.stream().filter(claim -> !claim.name().endsWith(STOPPED)).toList();
-        String last = last(real);
+        String last = lastOwner(claims);
         if (last.isEmpty() || last.endsWith("_" + server)) {
             return "";
         }
@@ -420,7 +438,7 @@ public final class TierOwner {
         // and may go on. If it has owned the tier before, it is outdated. The file OWNED still shows that after this
         // server's own claims were removed as too old.
         Path owned = data.resolve(OWNED);
-        boolean wasOurs = real.stream().anyMatch(claim -> claim.name().endsWith("_" + server))
+        boolean wasOurs = claims.stream().anyMatch(claim -> claim.name().endsWith("_" + server))
                 || (Files.exists(owned) && Files.readString(owned).strip().equals(server));
         return wasOurs
                 ? "another server has used the tier since this data directory did (" + last

@@ -40,6 +40,7 @@ import dev.tidemark.livelog.source.RedisSources;
 import dev.tidemark.shard.Shard;
 import dev.tidemark.shard.state.ShardState;
 import dev.tidemark.shard.state.TakeOver;
+import dev.tidemark.tier.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -180,6 +181,16 @@ class PackageRulesTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("dev.tidemark.http..", "dev.tidemark.resp..");
+
+    /** The rule for deletions in the tier has one owner. */
+    @ArchTest
+    static final ArchRule ONLY_TIER_DELETIONS_DELETES_THE_OBJECTS_OF_STREAMS = noClasses()
+            .that()
+            .resideInAnyPackage("dev.tidemark.tier.owner..", "dev.tidemark.tier.sync..", "dev.tidemark.shard..")
+            .and()
+            .doNotHaveSimpleName("TierDeletions")
+            .should()
+            .callMethod(ObjectStore.class, "delete", String.class);
 
     @ArchTest
     static final ArchRule ACCESS = mayUse("access");

@@ -519,6 +519,11 @@ public final class FakePrefix implements LiveLog {
         }
 
         @Override
+        public Future<String> of(StreamName stream) {
+            return ask("end", () -> redis.texts.getOrDefault(END + stream.value(), ""));
+        }
+
+        @Override
         public Future<String> voucher() {
             return ask("voucher", () -> redis.texts.getOrDefault(VOUCHER, ""));
         }

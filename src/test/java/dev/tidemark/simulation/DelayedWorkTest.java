@@ -22,7 +22,6 @@ import dev.tidemark.tier.MemoryStore;
 import dev.tidemark.tier.backup.BackupCheck;
 import io.vertx.core.Future;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,7 +157,7 @@ class DelayedWorkTest {
             scene.append(stream);
             scene.await(scene.writers.fold(stream));
             scene.checkWhole(stream);
-            assertTrue(Collections.disjoint(scene.world.bucket.keySet(), late.keySet()), "the late segment is deleted");
+            assertTrue(scene.world.bucket.keySet().containsAll(late.keySet()), "the only copy of the events stays");
         });
     }
 

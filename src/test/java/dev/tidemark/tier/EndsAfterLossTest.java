@@ -55,7 +55,8 @@ class EndsAfterLossTest {
 
         TierOwner third = claim(3);
         assertEquals(List.of(early, own), listed(third));
-        assertEquals(late, third.outdated());
+        assertEquals(
+                late, third.late().stream().map(part -> part.object().name()).toList());
         assertEquals(third.listForRestore(), TierListing.of(store), "other readers see the same");
     }
 
@@ -107,7 +108,7 @@ class EndsAfterLossTest {
                 objects.add(new ObjectStore.Stored(
                         segment("s" + random.nextInt(5), 1 + random.nextInt(1_000), 1 + random.nextInt(3)), 1));
             }
-            String text = EndsAfterLoss.format(new TierListing(objects, true), true);
+            String text = EndsAfterLoss.format(new TierListing(objects, true), true, List.of());
             EndsAfterLoss ends = EndsAfterLoss.parse(4, text);
             ObjectStore.Stored beyond = new ObjectStore.Stored(segment("s" + random.nextInt(5), 1_001, 3), 1);
 

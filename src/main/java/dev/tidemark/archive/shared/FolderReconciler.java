@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>If either has a tombstone, the stream is deleted.
- *   <li>If they belong to different generations of a name, the one that was created earlier is deleted.
+ *   <li>If they belong to different generations of a name, the one that was created later is served. An older row
+ *       is deleted, and an older folder stays ({@link #staysAside}).
  *   <li>If their records differ, the one with the higher revision replaces the other.
  *   <li>If the row doesn't know of the folder, or the folder may have newer events than the row, the stream becomes
  *       direct ({@link #settle}).
@@ -58,6 +59,7 @@ public final class FolderReconciler {
     public StreamRecords.Listing of(StreamRecords.Listing found) {
         List<StreamRecord> streams = new ArrayList<>();
         List<StreamRecord> unfinished = new ArrayList<>(found.unfinished());
+        unfinished.removeIf(this::staysAside);
         Consumer<StreamRecord> take = folder -> {
             // `valid` is the record that counts for this folder; null for the queue's own folders and for young
             // streams.
@@ -84,8 +86,7 @@ public final class FolderReconciler {
     /**
      * Reconciles a folder with the row of the same name.
      *
-     * @return the record if the stream is direct; a tombstone if it is deleted, or a newer stream has its name; null if
-     *     it is young
+     * @return the record if the stream is direct; a tombstone if it is deleted; null if it is young, or stays aside
      */
     private @Nullable StreamRecord reconcile(StreamRecord folder) {
         if (queue.catalog().hasTombstone(folder.id())) {
@@ -97,11 +98,11 @@ public final class FolderReconciler {
         }
         EntryHeader header = row.header();
         StreamRecord young = queue.rows.record(header);
-        // Folder and row belong to two generations of the same name. The one that was created later stays, and the
-        // other counts as deleted. amend() changes the row in memory only.
+        // Folder and row belong to two generations of the same name. The one that was created later is served.
+        // amend() changes the row in memory only.
         if (!young.id().equals(folder.id())) {
             if (young.createdMs() > folder.createdMs()) {
-                return folder.tombstone();
+                return staysAside(folder) ? null : folder.tombstone();
             }
             queue.rows.amend(row, header.tombstone());
             return folder;
@@ -116,6 +117,23 @@ public final class FolderReconciler {
         }
         settle(row, newer);
         return row.is(Mark.DIRECT) ? newer : null;
+    }
+
+    /**
+     * True if a folder whose name a newer stream has is neither served nor deleted. Without a tombstone, the folder may
+     * just have been missing when the name was used again, and its deletion would remove the tier's copy too. Adopted
+     * streams and the shared queue get new generations without a deletion.
+     */
+    private boolean staysAside(StreamRecord folder) {
+        StreamId id = folder.id();
+        boolean stays = !folder.deleted()
+                && !queue.catalog().hasTombstone(id)
+                && !id.generation().isAdopted()
+                && !id.name().isHidden();
+        if (stays) {
+            LOG.warn("the folder of {} isn't served, because a newer stream has its name", id);
+        }
+        return stays;
     }
 
     /**

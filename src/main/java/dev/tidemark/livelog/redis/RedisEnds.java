@@ -80,6 +80,12 @@ final class RedisEnds implements StoredEnds {
     }
 
     @Override
+    public Future<String> of(StreamName stream) {
+        return redis.send(Request.cmd(Command.HGET).arg(key).arg(stream.value()))
+                .map(text -> Objects.toString(text, ""));
+    }
+
+    @Override
     public Future<String> voucher() {
         return redis.send(Request.cmd(Command.HGET).arg(key).arg(VOUCHER)).map(text -> Objects.toString(text, ""));
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.shared.FolderReconciler;
@@ -129,7 +130,7 @@ public final class TakeOver {
     /** The live log that {@link #prepare} has connected; null without a preparation. */
     private volatile @Nullable LiveLog connected;
 
-    /** The shared queue, if the preparation has read it. */
+    /** The shared queue, once it is opened. */
     private volatile SharedFiles.@Nullable Opened early;
 
     /**
@@ -650,17 +651,50 @@ public final class TakeOver {
 
         @Override
         public Future<Boolean> restore() {
+            return copyWhole(new StaleListing(machine.clock())).compose(this::complete);
+        }
+
+        /** Restores the tier's streams with their current records, and repeats that while the listing seems stale. */
+        private Future<ShardRecords> copyWhole(StaleListing stale) {
+            ShardRecords records = new ShardRecords(known.result());
             return TierStart.onWorker(vertx, () -> {
-                // Restore the tier's streams with their current records, then add those that only Redis knows. Last,
-                // check whether the previous owner's marker of a clean stop matches what was restored.
-                ShardRecords records = new ShardRecords(known.result());
-                copy(data, owner.result(), records::present);
+                        copy(data, owner.result(), records::present);
+                        // Check whether the previous owner's marker of a clean stop matches what was restored.
+                        mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
+                        return mark != null;
+                    })
+                    .compose(isWhole -> isWhole ? Future.succeededFuture(false) : isStale(stale, records))
+                    .compose(isStale -> isStale
+                            ? pause(StaleListing.PAUSE_MS).compose(passed -> copyWhole(stale))
+                            : Future.succeededFuture(records));
+        }
+
+        private Future<Boolean> isStale(StaleListing stale, ShardRecords records) {
+            return (isPrepared() ? StaleListing.endsOf(records.all(), liveLog.ends()) : ends)
+                    .compose(steps::unlessStopping)
+                    .compose(texts -> TierStart.onWorker(vertx, () -> {
+                        boolean waits = stale.isWorthWaiting(
+                                texts, records.all(), restoredWatermarks(data), machine.store(url()));
+                        if (waits) {
+                            // The next copy must close the archives that it rewrites.
+                            Objects.requireNonNull(restore).open(archive(data));
+                        }
+                        return waits;
+                    }));
+        }
+
+        private Future<Void> pause(long ms) {
+            return Future.future(passed -> vertx.setTimer(ms, timer -> passed.complete()));
+        }
+
+        /** Adds the streams that only Redis knows. True if the previous owner has stopped cleanly. */
+        private Future<Boolean> complete(ShardRecords records) {
+            return TierStart.onWorker(vertx, () -> {
                 Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
                 OpenedState.Young rest = addRest(data, records);
                 young = rest;
                 folders = new FolderReconciler(rest.queue())
                         .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()));
-                mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                 return mark != null;
             });
         }
@@ -712,6 +746,33 @@ public final class TakeOver {
         return records;
     }
 
+    /** The watermarks of the restored streams. A damaged one has {@link Position#MAX}, because no listing helps it. */
+    private Function<StreamId, Position> restoredWatermarks(DataDirectory data) throws IOException {
+        Map<StreamId, Position> folders = new HashMap<>();
+        Objects.requireNonNull(restore).records().forEach(record -> folders.put(record.id(), Position.MAX));
+        Objects.requireNonNull(restore).watermarks().forEach((record, end) -> folders.put(record.id(), end));
+        SharedQueue queue = hasQueue() ? currentQueue(data).queue() : null;
+        return stream -> {
+            ArchiveReader young = queue == null ? null : queue.archive(stream);
+            return Position.max(
+                    folders.getOrDefault(stream, Position.ZERO), young == null ? Position.ZERO : young.watermark());
+        };
+    }
+
+    /** Opens the shared queue, unless an earlier step has opened its present files. Blocking I/O. */
+    private SharedFiles.Opened currentQueue(DataDirectory data) throws IOException {
+        SharedFiles.Opened read = early;
+        // own() has the records of the queue's two folders: its entries and, at 1, its index. If the queue was restored
+        // anew, the index is gone, and the queue must be opened again.
+        SharedFiles.Opened current = read != null
+                        && Files.exists(Archive.folderOf(
+                                data.archive(), read.own().get(1).id()))
+                ? read
+                : queue(data);
+        early = current;
+        return current;
+    }
+
     /**
      * Completes a restore: opens the shared queue, and writes the records that only Redis has. Tombstones among them
      * are written too, and the running shard finishes those deletions later. Blocking I/O.
@@ -719,15 +780,7 @@ public final class TakeOver {
     private OpenedState.Young addRest(DataDirectory data, ShardRecords known) throws IOException {
         List<StreamRecord> restored = Objects.requireNonNull(restore).records();
         StreamRecords folders = new StreamRecords(data.archive(), machine.disk());
-        SharedFiles.Opened read = early;
-        // Reuse the queue that the preparation has opened. own() has the records of the queue's two folders: its
-        // entries and, at 1, its index. If the queue was restored anew since the preparation, the index is gone, and
-        // the queue must be opened again.
-        SharedFiles.Opened shared = read != null
-                        && Files.exists(Archive.folderOf(
-                                data.archive(), read.own().get(1).id()))
-                ? read
-                : queue(data);
+        SharedFiles.Opened shared = currentQueue(data);
         // A queue may take new streams only once the cluster has marked its stored format. A queue in the tier proves
         // that.
         shared.queue().admit(hasQueue());

@@ -12,6 +12,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.erase.ErasureTargets;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.fold.ArchiveStreamStore;
 import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.fold.FoldPorts;
@@ -41,6 +42,7 @@ import io.vertx.core.Future;
 import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -290,11 +292,16 @@ public class DiskStorage implements Storage {
         work.every(
                 BackgroundWork.SELDOM_MS,
                 "the groups of deleted streams can't be removed",
-                () -> work.awaited(journals.deleteStrays(opened.listing()::isUnreadable)));
+                () -> work.awaited(deleteStrays(journals, opened.listing()::isUnreadable)));
         // The records of the start's listing aren't needed any more, so free their memory.
         opened.listing().forgetStreams();
         young.beginUpkeep(streams(), store, retention(), prunable());
         hasRun = true;
+    }
+
+    /** @see JournalDirectory#deleteStrays */
+    Future<?> deleteStrays(JournalDirectory journals, Predicate<StreamName> mayReturn) {
+        return journals.deleteStrays(mayReturn);
     }
 
     private void closeUnused() {

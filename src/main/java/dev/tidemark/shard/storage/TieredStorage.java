@@ -8,7 +8,9 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.StreamVisits;
@@ -36,6 +38,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -236,6 +239,14 @@ public class TieredStorage extends DiskStorage {
         BackgroundWork work = dependencies.work();
         work.every(BackgroundWork.OFTEN_MS, "the tier can't be written", () -> work.awaited(tier.beat()));
         super.beginWork(audits);
+    }
+
+    /** Keeps the groups of a stream that the tier has, because its folder may just be missing here. */
+    @Override
+    Future<?> deleteStrays(JournalDirectory journals, Predicate<StreamName> mayReturn) {
+        return tier.isListed()
+                ? super.deleteStrays(journals, mayReturn.or(tier::hasUndeleted))
+                : Future.succeededFuture();
     }
 
     @Override

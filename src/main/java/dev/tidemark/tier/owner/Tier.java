@@ -96,6 +96,11 @@ public final class Tier {
         return objects.records.streams();
     }
 
+    /** The warning about {@link UnusedSegments} that stay; empty if there are none. Any thread. */
+    public String unusedWarning() {
+        return objects.unusedSegments.warning();
+    }
+
     /** The newest event that this data directory, or a copy of it, had uploaded when the tier was listed. */
     public Position newestAtStart() {
         return objects.newestUploaded;

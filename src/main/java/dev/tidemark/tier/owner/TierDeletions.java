@@ -17,7 +17,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the objects that the tier no longer needs. A deletion that fails is retried later, and holds up neither
+ * Deletes the objects that the tier no longer needs. <b>Nothing is deleted because a directory or a listing lacks
+ * it</b>, and all deletions of the objects of streams pass through here. A caller must have one of these proofs:
+ *
+ * <ul>
+ *   <li>The stream has a tombstone ({@link TierRecords#storeTombstone}).
+ *   <li>A pruning marker or an erasure covers the segment.
+ *   <li>A replacement is stored, and holds as much. {@link UnusedSegments} checks that for the segments of a listing.
+ * </ul>
+ *
+ * <p>A deletion that fails is retried later, and holds up neither
  * uploads nor other deletions. The queue isn't stored, because a later owner finds the same objects needless. Calls
  * block; one thread, unless noted.
  */
@@ -57,6 +66,12 @@ final class TierDeletions {
     /** Queues an object for deletion. Any thread. */
     void soon(String name) {
         due.add(new Deletion(name, () -> {}));
+    }
+
+    /** Deletes an object at once, for a sweep that waits. */
+    void now(String name) throws IOException {
+        check.unlessRecent();
+        store.delete(name);
     }
 
     /** Queues a replaced segment for deletion after {@link #REPLACED_NS}. */

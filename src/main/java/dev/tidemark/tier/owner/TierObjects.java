@@ -103,6 +103,7 @@ class TierObjects {
     final TierWriter writer;
     final TierRecords records;
     final TierDeletions deletions;
+    final UnusedSegments unusedSegments;
     final Tombstones tombstones;
 
     /** The folders of the shared queues that the tier had at the start. */
@@ -166,6 +167,7 @@ class TierObjects {
         check = new OwnershipCheck(owner, clock);
         writer = new TierWriter(store, check, data);
         deletions = new TierDeletions(store, check, clock, metrics);
+        unusedSegments = new UnusedSegments(store, index, deletions, clock);
         records = new TierRecords(store, writer, deletions);
         tombstones = new Tombstones(store, writer, deletions, clock);
     }
@@ -206,9 +208,7 @@ class TierObjects {
         }
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
-            // Choose the segments that make up the stream's copy, and queue the others for deletion. A segment below
-            // the pruning marker goes at once. One that the copy covers was replaced, and goes after a delay, because a
-            // reader may still use it. Any other one stays, because it may have events that the copy lacks.
+            // Choose the segments that make up the stream's copy. A segment below the pruning marker goes at once.
             SegmentChain segments =
                     SegmentChain.of(all, owner.isOfCluster()).afterPruning(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
@@ -216,8 +216,8 @@ class TierObjects {
             for (Part one : all) {
                 if (!one.range().through().isAfter(segments.skipped())) {
                     deletions.soon(one.object().name());
-                } else if (!used.contains(one) && segments.covers(one)) {
-                    deletions.afterReaders(one.object().name());
+                } else if (!used.contains(one)) {
+                    unusedSegments.add(one, false);
                 }
             }
         });
@@ -225,6 +225,7 @@ class TierObjects {
                 .map(StreamObjects::folder)
                 .filter(StreamObjects::isOfQueue)
                 .toList();
+        owner.late().forEach(part -> unusedSegments.add(part, true));
         owner.outdated().forEach(deletions::soon);
         index.loaded(copied, newest.isEmpty());
     }
@@ -239,8 +240,12 @@ class TierObjects {
         queues.stream()
                 .filter(folder -> !folder.equals(StreamObjects.of(own).folder()))
                 .forEach(folder -> LOG.warn(
-                        "the tier has the shared queue of an earlier data directory, and deletions don't reach that; remove {} once nobody needs it",
+                        "the tier has the shared queue of an earlier data directory, and deletions don't reach that; {} may be the only copy of its young streams",
                         folder));
+    }
+
+    void reviewUnused() {
+        unusedSegments.review(new TierSweep(this, index));
     }
 
     boolean isLoaded() {

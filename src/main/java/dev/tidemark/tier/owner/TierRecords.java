@@ -2,6 +2,7 @@ package dev.tidemark.tier.owner;
 
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.ObjectStore;
@@ -53,6 +54,14 @@ final class TierRecords {
 
     boolean has(StreamId stream) {
         return newest.containsKey(StreamObjects.of(stream));
+    }
+
+    /** The erasures in a stream's newest record. */
+    Erasure erasureOf(StreamObjects stream) throws IOException {
+        Newest known = newest.get(stream);
+        return known == null
+                ? Erasure.NONE
+                : RecordText.parse(StreamObjects.text(store, known.object())).erasure();
     }
 
     /** Stores the stream's record, the content of its {@code stream.json}, unless the newest one is the same. Returns its name. */

@@ -17,7 +17,10 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Removes erased payloads from the tier. Objects are never changed, so a segment must be replaced. Its name has the
@@ -32,6 +35,7 @@ import java.util.stream.Stream;
  * <p>Calls block; on the uploading thread.
  */
 public final class TierSweep {
+    private static final Logger LOG = LoggerFactory.getLogger(TierSweep.class);
     private static final long CACHE_BYTES = 4 << 20;
     private final TierObjects objects;
     private final TierIndex index;
@@ -54,24 +58,27 @@ public final class TierSweep {
         if (!index.of(stream).segments().parts().contains(old)) {
             return;
         }
+        SegmentChain.Part copy = storeBlanked(old, erasure);
+        TierIndex.Copied before = index.of(stream);
+        index.put(
+                StreamObjects.of(stream), new TierIndex.Copied(before.segments().replacing(old, copy), before.start()));
+    }
+
+    private SegmentChain.Part storeBlanked(SegmentChain.Part old, Erasure erasure) throws IOException {
         StreamObjects.Range range = old.range().blanked(erasure);
         BlankedSegment blanked = new BlankedSegment(new SegmentCache(objects.store(), CACHE_BYTES), old, erasure);
-        ObjectStore.Stored stored = store(blanked, StreamObjects.of(stream).segment(range));
+        ObjectStore.Stored stored = store(blanked, streamOf(old).segment(range));
         try {
             blanked.compareWith(Segment.open(objects.store(), stored));
         } catch (SegmentCodec.Damaged | EOFException differs) {
             // Delete the bad copy, because the next owner would prefer it to the original.
             objects.check.now();
-            objects.store().delete(stored.name());
+            objects.deletions.now(stored.name());
             throw differs;
         }
         // Like any new segment, the copy counts only if this server still owns the tier after storing it.
         objects.check.now();
-        TierIndex.Copied before = index.of(stream);
-        index.put(
-                StreamObjects.of(stream),
-                new TierIndex.Copied(
-                        before.segments().replacing(old, new SegmentChain.Part(stored, range)), before.start()));
+        return new SegmentChain.Part(stored, range);
     }
 
     private ObjectStore.Stored store(BlankedSegment segment, String name) throws IOException {
@@ -103,21 +110,51 @@ public final class TierSweep {
             if (range.blanked(erasure).equals(range)) {
                 continue;
             }
-            // Keep a segment that is in use, or that has events which the current segments lack.
-            if (chain.parts().contains(part)
-                    || range.through()
-                            .isAfter(Position.max(
-                                    chain.skipped(),
-                                    chain.unbroken(range.after()).through()))) {
+            // Keep a segment that is in use, or that lies beyond the current segments and may yet be needed.
+            boolean isBeyond = range.through()
+                    .isAfter(Position.max(
+                            chain.skipped(), chain.unbroken(range.after()).through()));
+            if (chain.parts().contains(part) || (isBeyond && !objects.unusedSegments.isInGap(part))) {
                 left = part.object().name();
             } else {
-                objects.check.unlessRecent();
-                objects.store().delete(part.object().name());
+                removeUnused(part, erasure);
             }
         }
         if (!left.isEmpty()) {
             throw new IOException("the tier still has " + left);
         }
+    }
+
+    /**
+     * Sweeps one of the {@link UnusedSegments}, which may have arrived after its stream's last sweep. False if it has no
+     * erased payload.
+     */
+    boolean sweepUnused(SegmentChain.Part part) throws IOException {
+        Erasure erasure = objects.records.erasureOf(streamOf(part));
+        boolean isDue = !part.range().blanked(erasure).equals(part.range());
+        if (isDue) {
+            removeUnused(part, erasure);
+        }
+        return isDue;
+    }
+
+    /** Deletes a segment that no reader uses. If it may be the only one with other events, a copy with blanks stays. */
+    private void removeUnused(SegmentChain.Part part, Erasure erasure) throws IOException {
+        try {
+            if (part.range().through().isAfter(erasure.through()) && !objects.unusedSegments.isNeedless(part)) {
+                objects.unusedSegments.add(storeBlanked(part, erasure), true);
+            }
+        } catch (SegmentCodec.Damaged e) {
+            LOG.warn(
+                    "{} is damaged, so the erasure deletes all of it: {}",
+                    part.object().name(),
+                    e.getMessage());
+        }
+        objects.deletions.now(part.object().name());
+    }
+
+    static StreamObjects streamOf(SegmentChain.Part part) {
+        return Objects.requireNonNull(StreamObjects.owning(part.object().name()));
     }
 
     /**

@@ -436,6 +436,7 @@ public final class TierUpload {
             // start, for which clients wait.
             if (!first && !stopped) {
                 compareRecords();
+                objects.reviewUnused();
                 var unusedMore = objects.deletions.turn();
             }
             throwIfAnyFailed();

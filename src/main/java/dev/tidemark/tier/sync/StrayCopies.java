@@ -63,8 +63,9 @@ final class StrayCopies {
             warning = "the tier has " + (record.id().name().isHidden() ? "" : "the stream ")
                     + record.id().name()
                     + (suspects.size() > 1 ? " and up to " + (suspects.size() - 1) + " more" : "")
-                    + ", which this server hasn't got, and which a start from the tier may bring back; if nobody needs it, remove "
-                    + first.folder() + " from tier.url";
+                    + ", which this server hasn't got, and which a start from the tier may bring back. The tier may have"
+                    + " the only copy, in " + first.folder()
+                    + ": leave that alone, unless the stream was deleted on purpose";
         }
     }
 

@@ -161,7 +161,7 @@ public final class TierStart {
 
     /**
      * Refuses a data directory that once owned the tier, if another server has owned the tier since. The directory
-     * lacks that server's events and deletions. If the tier is unreachable, the start continues.
+     * lacks that server's events and deletions. Also refuses a {@link ForeignTier}. If the tier is unreachable, the start continues.
      */
     public static DataDirectory unlessOutdated(ObjectStore store, DataDirectory data) {
         // The 0 is the shard epoch of a single server.
@@ -170,6 +170,7 @@ public final class TierStart {
             // Lists the claims, which whyOutdated() needs.
             var unused = owner.listNewestClaim();
             String why = owner.whyOutdated();
+            why = why.isEmpty() ? ForeignTier.whyRefused(store, data) : why;
             if (!why.isEmpty()) {
                 throw new IllegalStateException("tier.url: " + why);
             }

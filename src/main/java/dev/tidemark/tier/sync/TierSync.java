@@ -10,6 +10,7 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
@@ -335,6 +336,10 @@ public final class TierSync {
 
         @Override
         public void checkHistory() throws IOException {
+            String foreign = isSingle ? ForeignTier.whyRefused(store, data) : "";
+            if (!foreign.isEmpty()) {
+                throw new IOException("nothing is uploaded, because " + foreign);
+            }
             try {
                 if (isSingle && !shard.continuesQueue()) {
                     throw new IOException("nothing is uploaded, because " + TierStart.OLDER_COPY);
@@ -456,7 +461,12 @@ public final class TierSync {
         // uploaded under this directory's id, but is newer than any id that the directory has reserved before this
         // start. "known" is null until the tier is listed.
         boolean isOlder = known != null && tier.newestAtStart().ms() >= Math.max(1, shard.earlierIdsBelowMs());
-        return Stream.of(lacking, warning, isOlder ? TierStart.OLDER_COPY : "", known == null ? "" : known.warning())
+        return Stream.of(
+                        lacking,
+                        warning,
+                        isOlder ? TierStart.OLDER_COPY : "",
+                        known == null ? "" : known.warning(),
+                        tier.unusedWarning())
                 .filter(one -> !one.isEmpty())
                 .collect(Collectors.joining("; "));
     }
@@ -565,6 +575,16 @@ public final class TierSync {
                     tier.upload.sweepTombstones(keptMs);
                     return this;
                 });
+    }
+
+    /** True if the listed tier has events of a stream of this name that isn't known to be deleted. */
+    public boolean hasUndeleted(StreamName name) {
+        String folder = StreamObjects.folderOf(name);
+        return tier.recorded().stream()
+                .filter(stream -> stream.folder().startsWith(folder))
+                .flatMap(stream -> Stream.ofNullable(stream.generation()))
+                .map(generation -> new StreamId(name, generation))
+                .anyMatch(stream -> !isPurging(stream) && size(stream, 0).bytes() > 0);
     }
 
     public boolean isPurging(StreamId stream) {

@@ -1,0 +1,68 @@
+package dev.tidemark.tier.sync;
+
+import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
+import dev.tidemark.tier.TierListing;
+import dev.tidemark.tier.TierOwner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Finds out if a single server's tier has only streams that its data directory never had. That happens if a new machine
+ * has started once without {@code tier.url}. The server would hide those streams, and writers would create their names
+ * anew. Blocking I/O.
+ */
+final class ForeignTier {
+    private ForeignTier() {}
+
+    /** The reason why the directory must not take the tier; empty if it may. */
+    static String whyRefused(ObjectStore store, DataDirectory data) throws IOException {
+        if (TierOwner.wasLastOwnedBy(store, data.id())) {
+            return "";
+        }
+        // The listing is in name order, so the last record of a stream is its newest.
+        Map<String, ObjectStore.Stored> records = new TreeMap<>();
+        Set<String> here = generations(data.archive());
+        for (ObjectStore.Stored object : TierListing.of(store).objects()) {
+            StreamObjects stream = StreamObjects.owning(object.name());
+            if (stream != null && here.contains(String.valueOf(stream.generation()))) {
+                return "";
+            } else if (stream != null && StreamObjects.isRecord(object.name())) {
+                records.put(stream.folder(), object);
+            }
+        }
+        for (ObjectStore.Stored record : records.values()) {
+            if (isOfStream(StreamObjects.text(store, record))) {
+                return "the tier has another server's streams, and this data directory has none of them."
+                        + " Start on an empty data directory to go on from the tier, or give this one a tier.url of its own";
+            }
+        }
+        return "";
+    }
+
+    /** False for a tombstone, and for a damaged record, from which no directory would get a stream either. */
+    private static boolean isOfStream(String text) {
+        try {
+            StreamRecord record = RecordText.parse(text);
+            return !record.deleted();
+        } catch (IOException damaged) {
+            return false;
+        }
+    }
+
+    private static Set<String> generations(Path archive) throws IOException {
+        Set<String> generations = new HashSet<>();
+        for (Path name : Disk.entries(archive)) {
+            Disk.entries(name).forEach(folder -> generations.add(String.valueOf(folder.getFileName())));
+        }
+        return generations;
+    }
+}
