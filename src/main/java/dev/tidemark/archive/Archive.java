@@ -176,6 +176,23 @@ public final class Archive implements AutoCloseable {
         newest.reached(event);
     }
 
+    /** Keeps a little room on the disk for {@link #writeTombstone}. Blocking I/O. */
+    public void keepRoom() {
+        newest.keepRoom();
+    }
+
+    /** Runs the write of a tombstone, and repeats it with the room that was kept if the disk is full. Blocking I/O. */
+    public void writeTombstone(Runnable write) {
+        try {
+            write.run();
+        } catch (ArchiveException e) {
+            if (e.kind() != ArchiveException.Kind.DISK_FULL) {
+                throw e;
+            }
+            newest.withRoom(write);
+        }
+    }
+
     /**
      * Lets the archives write blocks of events.
      *

@@ -238,7 +238,9 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
     public Future<Void> markDeleted(StreamRecord record) {
         return written(record, () -> {
             archive.verifyUnlessGone(record);
-            var unused = records.bury(record);
+            archive.writeTombstone(() -> {
+                var unused = records.bury(record);
+            });
         });
     }
 
@@ -281,12 +283,15 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
     private Future<Void> removeNow(StreamId stream, int stripes) {
         removing.add(stream);
         // awaitNoWork() waits until the fold has nothing under way for the stream. Then the keys go, and then the
-        // files.
+        // files. These also go while Redis is unreachable, because the server's own Redis ends on a full disk.
         return fold.of(stream)
                 .awaitNoWork(stream)
-                .compose(quiet -> liveLog.delete(stream, stripes))
+                .compose(quiet -> liveLog.delete(stream, stripes)
+                        .recover(failure -> fold.of(stream)
+                                .exclusively(stream, Executors.callable(() -> deleteFiles(stream)))
+                                .transform(freed -> Future.failedFuture(failure))))
                 .compose(deleted -> fold.of(stream).exclusively(stream, () -> {
-                    archive.delete(stream);
+                    deleteFiles(stream);
                     removed.accept(stream, stripes);
                     known.remove(stream);
                     fold.of(stream).forget(stream);
@@ -294,6 +299,11 @@ public final class ArchiveStreamStore implements RecordStore, AdoptedKeyState.St
                     return stream;
                 }))
                 .mapEmpty();
+    }
+
+    private void deleteFiles(StreamId stream) {
+        archive.delete(stream);
+        archive.keepRoom();
     }
 
     /** Removes the tombstone of a deleted stream, which is its last trace on disk. */

@@ -22,8 +22,11 @@ import org.slf4j.LoggerFactory;
  * serves as a checksum:
  *
  * <pre>
- *   the event id as a number (8 bytes)      its bitwise complement (8 bytes)
+ *   the event id as a number (8 bytes)      its bitwise complement (8 bytes)      zeros
  * </pre>
+ *
+ * <p>The zeros keep room on the archives' disk. A deletion must write its tombstone before it frees anything, and takes
+ * that room if the disk has no other.
  */
 public final class NewestArchived {
     private static final Logger LOG = LoggerFactory.getLogger(NewestArchived.class);
@@ -31,6 +34,7 @@ public final class NewestArchived {
     private static final String FILE = "newest.event";
 
     private static final int BYTES = 2 * Long.BYTES;
+    private static final int SPARE_BYTES = 256 << 10;
 
     private final Path file;
 
@@ -77,9 +81,41 @@ public final class NewestArchived {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             if (channel.write(bytes, 0) == BYTES) {
                 newest = event;
+                keepRoom(channel);
             }
         } catch (IOException e) {
             LOG.debug("{} can't be written", file, e);
+        }
+    }
+
+    private static void keepRoom(FileChannel channel) throws IOException {
+        long size = channel.size();
+        if (size >= BYTES && size < SPARE_BYTES) {
+            var unused = channel.write(ByteBuffer.allocate((int) (SPARE_BYTES - size)), size);
+        }
+    }
+
+    /** Takes the room for a deletion, or as much as is free, unless nothing was ever archived. Never fails. */
+    public synchronized void keepRoom() {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            keepRoom(channel);
+        } catch (IOException e) {
+            LOG.debug("{} can't keep room for a deletion", file, e);
+        }
+    }
+
+    /** Frees the room, runs a write, and takes the rest back. No fold takes the room meanwhile. */
+    public synchronized void withRoom(Runnable write) {
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            // Some file systems reuse freed blocks only after an fsync.
+            channel.truncate(BYTES).force(true);
+        } catch (IOException e) {
+            LOG.debug("{} has no room to free", file, e);
+        }
+        try {
+            write.run();
+        } finally {
+            keepRoom();
         }
     }
 }

@@ -3,14 +3,17 @@ package dev.tidemark.archive.data;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupCaller;
 import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletion, expiry and retention work on a full disk, and appends then resume by themselves. */
 @Tag("failure-7")
@@ -129,6 +133,50 @@ class FullDiskIT {
                 eventually("expiry and compaction", () -> disk.freeBytes() > 42L << 20);
                 assertWhole(api, Filling.YOUNG);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "64KiB"})
+    @Nightly
+    void aStreamIsDeletedWithNoByteFree(String youngBytes) throws IOException {
+        Path data = dir.resolve("data");
+        try (MountedDisk disk = MountedDisk.on(data, 200);
+                ServerProcess server = ServerProcess.start(data, Map.of(YOUNG_BYTES, youngBytes))) {
+            Api api = server.api();
+            byte[] noise = new byte[900_000];
+            new Random(1).nextBytes(noise);
+            for (String stream : List.of("first", "second", "kept")) {
+                for (int i = 0; i < 3; i++) {
+                    assertEquals(
+                            201,
+                            api.append(stream, "application/octet-stream", noise)
+                                    .status());
+                }
+                assertEquals(201, new GroupCaller(api, stream, "g").put("{}").status());
+                assertEquals(200, api.fold(stream).status());
+            }
+            for (String stream : List.of("first", "second")) {
+                eventually("a full disk", () -> {
+                    disk.fillCompletely();
+                    return api.append("kept", "application/octet-stream", noise).status() == 503;
+                });
+                if (stream.equals("second")) {
+                    // A write to the full disk would end it too.
+                    server.killRedis();
+                }
+                disk.fillCompletely();
+                Api.Answer deleted = api.delete(stream);
+                assertEquals(204, deleted.status(), deleted::text);
+                eventually(
+                        "the stream's files go",
+                        () -> RunningServer.files(data).stream()
+                                .noneMatch(
+                                        file -> file.startsWith("archive/" + stream + "/") && file.endsWith(".cq4")));
+            }
+            Files.delete(data.resolve("ballast"));
+            eventually("appends resume", () -> api.append("kept", List.of("1")).status() == 201);
+            assertEquals(404, api.get(Api.stream("first")).status());
         }
     }
 

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -55,6 +56,21 @@ public final class MountedDisk implements AutoCloseable {
             }
         }
         return ballast;
+    }
+
+    /** Takes the last byte away. */
+    void fillCompletely() throws IOException {
+        byte[] page = new byte[4_096];
+        try (var out =
+                Files.newOutputStream(path.resolve("ballast"), StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+            while (freeBytes() > 0) {
+                out.write(page);
+            }
+        } catch (IOException e) {
+            if (freeBytes() > 0) {
+                throw e;
+            }
+        }
     }
 
     private static int run(List<String> command) {
