@@ -2,6 +2,7 @@ package dev.tidemark.cli.append;
 
 import dev.tidemark.event.chunk.ByteScan;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -84,7 +85,14 @@ record Batch(List<Line> lines, String type) {
     }
 
     byte[] body() {
-        boolean wrapped = texts() > 0 && !type.equals(ENVELOPES);
+        if (texts() == 0) {
+            // The exact size spares a very long line two copies.
+            ByteBuffer plain = ByteBuffer.allocate(
+                    lines.stream().mapToInt(line -> line.bytes().length + 1).sum());
+            lines.forEach(line -> plain.put(line.bytes()).put((byte) '\n'));
+            return plain.array();
+        }
+        boolean wrapped = !type.equals(ENVELOPES);
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         for (Line line : lines) {
             if (wrapped || line.isText()) {

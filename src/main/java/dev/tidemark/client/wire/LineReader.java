@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the lines of a byte stream. A line ends at LF, CRLF or the end of the stream, and is returned without that end. Not thread-safe. */
 public final class LineReader {
     private static final int FIRST_BUFFER_BYTES = 64 << 10;
+    private static final int KEPT_BUFFER_BYTES = 16 << 20;
 
     private final InputStream in;
     private final int lineBytesMax;
@@ -37,8 +38,17 @@ public final class LineReader {
         }
         int end = lineFeed < 0 ? to : lineFeed;
         int textEnd = end > from && buffer[end - 1] == '\r' ? end - 1 : end;
+        if (textEnd - from > lineBytesMax) {
+            throw tooLong();
+        }
         byte[] line = Arrays.copyOfRange(buffer, from, textEnd);
         from = lineFeed < 0 ? to : end + 1;
+        if (buffer.length > KEPT_BUFFER_BYTES && to - from <= FIRST_BUFFER_BYTES) {
+            // The caller needs the heap for its own copies of a very long line.
+            buffer = Arrays.copyOfRange(buffer, from, from + FIRST_BUFFER_BYTES);
+            to -= from;
+            from = 0;
+        }
         scanned = from;
         number++;
         return line;
@@ -75,9 +85,13 @@ public final class LineReader {
         return -1;
     }
 
+    private IOException tooLong() {
+        return new IOException("line " + (number + 1) + " is longer than " + lineBytesMax + " bytes");
+    }
+
     private void fill() throws IOException {
-        if (to - from > lineBytesMax) {
-            throw new IOException("line " + (number + 1) + " is longer than " + lineBytesMax + " bytes");
+        if (to - from > lineBytesMax && (to - from > lineBytesMax + 1 || buffer[to - 1] != '\r')) {
+            throw tooLong();
         }
         if (from > 0) {
             System.arraycopy(buffer, from, buffer, 0, to - from);
@@ -86,7 +100,9 @@ public final class LineReader {
             from = 0;
         }
         if (to == buffer.length) {
-            buffer = Arrays.copyOf(buffer, buffer.length * 2);
+            // The last step goes to the longest line with its CRLF.
+            long doubled = 2L * buffer.length;
+            buffer = Arrays.copyOf(buffer, Math.toIntExact(doubled < lineBytesMax ? doubled : lineBytesMax + 2L));
         }
         int count = in.read(buffer, to, buffer.length - to);
         if (count < 0) {
