@@ -52,7 +52,7 @@ final class DueSearch implements Search {
     private final class Step implements ReadAhead.Gate {
         final List<Position> ids = new ArrayList<>();
         final List<Long> times = new ArrayList<>();
-        private final long wallMs = journaled.ports.clock().wallMs();
+        private final DueClock clock = DueClock.of(journaled.ports.clock());
 
         /** Number of events that the group's limits still allow to be scheduled. */
         private int room = group.roomToSchedule();
@@ -92,8 +92,9 @@ final class DueSearch implements Search {
             // A negative value is an error code, and a value up to now means that the event is due already. Such an
             // event counts as due since its own time at the earliest, so that an old due time doesn't show as a long
             // wait. It serves this take, so keep its payload.
-            if (dueMs >= 0 && dueMs <= wallMs) {
-                dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), wallMs) : wallMs);
+            long nowMs = clock.nowMs(id);
+            if (dueMs >= 0 && dueMs <= nowMs) {
+                dueMs = Math.max(dueMs, id.hasTime() ? Math.min(id.ms(), nowMs) : nowMs);
                 dueWanted--;
                 bytesWanted -= chunk.jsonLength(index);
                 eventCache.add(id, new Slice(chunk, index, index + 1));

@@ -534,7 +534,8 @@ final class Group {
         return switch (tracked.state.state()) {
             case HELD -> settings.ackWaitMs() == Units.NONE ? Long.MAX_VALUE : tracked.atMs + settings.ackWaitMs();
             case DELAYED, DUE -> tracked.atMs;
-            case SCHEDULED -> ports.nowMs() + tracked.dueMs - ports.clock().wallMs();
+            case SCHEDULED ->
+                ports.nowMs() + tracked.dueMs - DueClock.of(ports.clock()).nowMs(tracked.id);
             case DEAD, WAITING -> Long.MAX_VALUE;
         };
     }

@@ -306,20 +306,20 @@ final class PendingActions {
             return;
         }
         int room = group.roomToWake();
-        long wallMs = journaled.ports.clock().wallMs();
-        while (!group.scheduled.isEmpty()) {
-            TrackedEvent first = group.scheduled.first();
+        DueClock clock = DueClock.of(journaled.ports.clock());
+        for (TrackedEvent first = group.scheduled.first(); first != null; first = group.scheduled.higher(first)) {
             // A negative due time is an error code, and sorts first.
             if (first.dueMs < 0) {
                 mark(first, first.state.failed(DueTime.fault(first.dueMs)).dead("due_at"));
-            } else if (first.dueMs <= wallMs && room > 0) {
+            } else if (first.dueMs <= clock.nowMs(first.id) && room > 0) {
                 mark(first, first.state.due());
                 // After a move back, the read-ahead may have left this event out, because it was scheduled.
                 group.isReadAheadOutdated |= first.id.isAfter(group.position);
                 // Count the room down, but compute it again before it reaches 0. With order_key, an event that isn't
                 // the first of its key goes on waiting, and so has used no room.
                 room = room > 1 ? room - 1 : group.roomToWake();
-            } else {
+            } else if (room <= 0 || first.dueMs > clock.wallMs()) {
+                // Otherwise this job only waits for the end of a doubt, and newer ones may be due.
                 return;
             }
         }
@@ -469,7 +469,12 @@ final class PendingActions {
         if (tracked.isScheduled()) {
             bringForward(tracked);
         } else {
-            mark(tracked, tracked.state.state() == State.DEAD ? tracked.state.dueWith(0) : tracked.state.due());
+            // A dead letter's last consumer may have left long ago.
+            mark(
+                    tracked,
+                    tracked.state.state() == State.DEAD
+                            ? tracked.state.dueWith(0).ofNobody()
+                            : tracked.state.due());
         }
     }
 
@@ -478,7 +483,7 @@ final class PendingActions {
         change(group.stateChange(
                 tracked,
                 tracked.state,
-                Math.min(tracked.dueMs, journaled.ports.clock().wallMs())));
+                Math.min(tracked.dueMs, DueClock.of(journaled.ports.clock()).nowMs(tracked.id))));
     }
 
     /** Releases the {@code found} events, and treats the consumer's other held events as {@link Settle#rest} says. */

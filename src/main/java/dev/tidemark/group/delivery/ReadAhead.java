@@ -486,26 +486,36 @@ final class ReadAhead {
     // ---- the group's delay
 
     /** Makes items available to takes, up to the first event for which the group's delay isn't over. */
-    void admitDue(long wallMs) {
+    void admitDue(DueClock clock) {
+        long wallMs = clock.wallMs();
         if (delayMs > 0) {
             group.firstSeen.recordSeen(group, Position.max(through, source.newest()), wallMs);
         }
-        while (dueMs() <= wallMs) {
+        while (dueMs(clock) <= wallMs) {
             Item item = notYetDue.remove();
             Slice run = item.events;
-            if (run == null || dueMs(run.last()) <= wallMs) {
+            int to = run == null ? 0 : endOfDue(run, clock);
+            if (run == null || to == run.to()) {
                 admit(item);
                 continue;
             }
             // Only the first events of this run are due. Split it, and put the rest back.
             Chunk chunk = run.chunk();
-            int to = run.from();
-            while (dueMs(chunk.position(to)) <= wallMs) {
-                to++;
-            }
             admit(new Item(new Slice(chunk, run.from(), to), null, 0, chunk.position(to - 1), chunk.ordinal(to - 1)));
             notYetDue.addFirst(new Item(new Slice(chunk, to, run.to()), null, 0, item.through, item.ordinal));
         }
+    }
+
+    /** The index of a run's first event that isn't due, or the run's end. */
+    private int endOfDue(Slice run, DueClock clock) {
+        if (!clock.isInDoubt() && dueMs(run.last(), clock) <= clock.wallMs()) {
+            return run.to();
+        }
+        int to = run.from();
+        while (to < run.to() && dueMs(run.chunk().position(to), clock) <= clock.wallMs()) {
+            to++;
+        }
+        return to;
     }
 
     boolean hasNotYetDue() {
@@ -513,13 +523,13 @@ final class ReadAhead {
     }
 
     /** The wall time at which {@link #admitDue} can admit the next item; {@link Long#MAX_VALUE} if no item waits. */
-    long dueMs() {
+    long dueMs(DueClock clock) {
         if (notYetDue.isEmpty()) {
             return Long.MAX_VALUE;
         }
         Slice run = notYetDue.element().events;
         // Gaps and skipped events have no delay of their own.
-        return run == null ? 0 : dueMs(run.first());
+        return run == null ? 0 : dueMs(run.first(), clock);
     }
 
     /**
@@ -527,8 +537,8 @@ final class ReadAhead {
      * far ahead of the clock, as after the clock was set back, the delay counts from when the group first saw the event
      * ({@link FirstSeenTimes}). An adopted stream's id may hold no time, and its event is then due at once.
      */
-    private long dueMs(Position id) {
-        return id.hasTime() ? group.firstSeen.sinceMs(id) + delayMs : 0;
+    private long dueMs(Position id, DueClock clock) {
+        return id.hasTime() ? group.firstSeen.sinceMs(id) + delayMs + clock.wallMs() - clock.nowMs(id) : 0;
     }
 
     // ---- taking

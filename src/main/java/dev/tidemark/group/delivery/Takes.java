@@ -419,7 +419,7 @@ final class Takes {
         // makes buffered events pending, and reports if it needs another page.
         ReadAhead ahead = readAhead == null ? new ReadAhead(journaled.source, group) : readAhead;
         readAhead = ahead;
-        ahead.admitDue(journaled.ports.clock().wallMs());
+        ahead.admitDue(DueClock.of(journaled.ports.clock()));
         boolean searchWantsPage = search != null && search.advance(ahead, take, unreportedGaps);
         Offer offer = Offer.of(group, take);
         // Due events go first. The group has only their ids, so their payloads may have to be read.
@@ -712,10 +712,13 @@ final class Takes {
         long atMs = queued.isEmpty()
                 ? usedMs + IDLE_MS
                 : Math.min(Math.min(group.nextDueMs(), group.nextWakeMs()), nextCheckMs(nowMs));
+        DueClock clock = DueClock.of(journaled.ports.clock());
+        if (!queued.isEmpty() && clock.isInDoubt()) {
+            atMs = Math.min(atMs, nowMs + DueClock.CHECK_MS);
+        }
         if (!queued.isEmpty() && readAhead != null && readAhead.hasNotYetDue()) {
             // The group's delay ends at a wall time. Convert that to monotonic time.
-            atMs = Math.min(
-                    atMs, nowMs + readAhead.dueMs() - journaled.ports.clock().wallMs());
+            atMs = Math.min(atMs, nowMs + readAhead.dueMs(clock) - clock.wallMs());
         }
         // No take is served during a read, so an earlier timer would only fire again and again.
         atMs = reading ? Math.max(atMs, nowMs + RETRY_MS) : atMs;
