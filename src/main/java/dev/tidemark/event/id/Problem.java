@@ -4,6 +4,10 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +21,14 @@ public final class Problem extends RuntimeException {
     /** Bidirectional controls, line and paragraph separators. */
     private static final String HIDDEN =
             "\u061c\u200e\u200f\u2028\u2029\u202a\u202b\u202c\u202d\u202e\u2066\u2067\u2068\u2069";
+
+    /**
+     * Group 1 is harmless: a joiner within an emoji or a word of another script, or a flag with its tags. The rest can't be seen: control and
+     * format characters, separators of lines and paragraphs, and fillers. The console's {@code visible.js} has the same rule.
+     */
+    private static final Pattern INVISIBLE = Pattern.compile(
+            "((?<=[^\\p{ASCII}\\p{Cf}])[\\u200c\\u200d](?=[^\\p{ASCII}\\p{Cf}])|\\x{1f3f4}[\\x{e0061}-\\x{e007a}]{4,6}\\x{e007f})"
+                    + "|[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}\\u115f\\u1160\\u3164\\uffa0]");
 
     /** Kinds of problems; {@link #retryable} shows whether the same request can succeed later. */
     public enum Kind {
@@ -169,13 +181,12 @@ public final class Problem extends RuntimeException {
 
     /** Makes user input fit for an error text: cuts it to 60 characters, and shows control and hidden characters as {@code ?}. */
     public static String quote(CharSequence input) {
-        StringBuilder shown = new StringBuilder();
+        StringBuilder cut = new StringBuilder();
         for (int i = 0; i < Math.min(input.length(), 60); i++) {
-            char c = input.charAt(i);
-            boolean unseen = Character.isISOControl(c) || Character.isSurrogate(c) || isHidden(c);
-            shown.append(unseen ? '?' : c);
+            cut.append(Character.isSurrogate(input.charAt(i)) ? '?' : input.charAt(i));
         }
-        return input.length() > 60 ? shown + "…" : shown.toString();
+        String shown = replaceInvisible(cut.toString(), unseen -> "?");
+        return input.length() > 60 ? shown + "…" : shown;
     }
 
     /**
@@ -188,10 +199,22 @@ public final class Problem extends RuntimeException {
 
     /** The text for one line or cell, with control and hidden characters written as in JSON: <code>&#92;u202e</code>. */
     public static String visible(String text) {
-        StringBuilder shown = new StringBuilder();
-        text.chars()
-                .forEach(c -> shown.append(
-                        Character.isISOControl(c) || isHidden((char) c) ? String.format("\\u%04x", c) : (char) c));
-        return shown.toString();
+        return replaceInvisible(
+                text,
+                unseen -> unseen.chars()
+                        .mapToObj(c -> String.format("\\u%04x", c))
+                        .collect(Collectors.joining()));
+    }
+
+    private static String replaceInvisible(String text, UnaryOperator<String> by) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) < ' ' || text.charAt(i) > '~') {
+                return INVISIBLE
+                        .matcher(text)
+                        .replaceAll(found -> Matcher.quoteReplacement(
+                                found.group(1) == null ? by.apply(found.group()) : found.group()));
+            }
+        }
+        return text;
     }
 }
