@@ -107,6 +107,10 @@ public final class Lifetimes {
         removals = log;
     }
 
+    void deletedOnRequest(KeeperStream stream) {
+        removals.deleted(stream.name());
+    }
+
     /** Logs a change of the settings that remove events. For a spread stream, only the head logs it. */
     void changed(KeeperStream stream, StreamSettings before) {
         String how = stream.settings().limitsChangedFrom(before);

@@ -718,10 +718,11 @@ public final class StreamDirectory implements Streams {
             }
             // A spread stream is only marked as being deleted. Its other members must be deleted before this one, the
             // head.
-            return stream.membership() == null
+            Future<String> deleted = stream.membership() == null
                     ? remove(stream)
                     : reviseHead(stream, record -> record.in(Membership.State.DELETING))
                             .map("");
+            return deleted.onSuccess(left -> lifetimes.deletedOnRequest(stream));
         });
     }
 

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the data that a shard's retention and lifetimes remove, and the changes of their settings. Each kind of removal gets at most one line
+ * Logs the data that a shard's retention, lifetimes and deletions remove, and the changes of their settings. Each kind of removal gets at most one line
  * a minute, however many streams there are. Any thread.
  */
 public final class RemovalLog {
@@ -23,7 +23,7 @@ public final class RemovalLog {
     private static final int NAMES_SHOWN = 3;
     private static final int NAMES_MAX = 2_000;
 
-    /** Changes that get a line of their own within a minute. */
+    /** Changes that get a line of their own within a minute; likewise deletions. */
     private static final int CHANGES_MAX = 20;
 
     public enum Kind {
@@ -33,6 +33,7 @@ public final class RemovalLog {
         PRUNED_IN_TIER("the limits of archives have deleted %s in object storage of %s", "byte"),
         EXPIRED("expiry has deleted %2$s", ""),
         FINISHED("finish_after_idle has finished %2$s", ""),
+        DELETED("requests have also deleted %2$s", ""),
         CHANGED("limits or lifetimes were also changed in %2$s", "");
 
         private final String line;
@@ -68,13 +69,27 @@ public final class RemovalLog {
         }
     }
 
+    /** Counts the lines of one kind in the present minute. */
+    private static final class Quota {
+        private long sinceNs;
+        private int lines;
+
+        boolean allowsLine(long nowNs) {
+            if (lines == 0 || nowNs - sinceNs >= LINE_NS) {
+                sinceNs = nowNs;
+                lines = 0;
+            }
+            return ++lines <= CHANGES_MAX;
+        }
+    }
+
     private final Clock clock;
 
     // Guarded by this object.
     private final Map<Kind, Sum> sums = new EnumMap<>(Kind.class);
     private final Map<Kind, Long> loggedNs = new EnumMap<>(Kind.class);
-    private long changesSinceNs;
-    private int changes;
+    private final Quota changes = new Quota();
+    private final Quota deletions = new Quota();
 
     public RemovalLog(Clock clock) {
         this.clock = clock;
@@ -97,15 +112,19 @@ public final class RemovalLog {
 
     /** Logs that a stream has other limits or lifetimes. */
     public synchronized void changed(StreamName stream, String how) {
-        long nowNs = clock.monotonicNs();
-        if (changes == 0 || nowNs - changesSinceNs >= LINE_NS) {
-            changesSinceNs = nowNs;
-            changes = 0;
-        }
-        if (++changes <= CHANGES_MAX) {
+        if (changes.allowsLine(clock.monotonicNs())) {
             LOG.info("stream '{}': {}", stream, how);
         } else {
             add(Kind.CHANGED, stream, 1);
+        }
+    }
+
+    /** Logs that a request has deleted a stream. */
+    public synchronized void deleted(StreamName stream) {
+        if (deletions.allowsLine(clock.monotonicNs())) {
+            LOG.info("stream '{}' is deleted on request", stream);
+        } else {
+            add(Kind.DELETED, stream, 1);
         }
     }
 

@@ -165,6 +165,22 @@ class WrongClockScriptsTest {
     }
 
     @Test
+    void deletionsAreLoggedAndManyAreSummedUp() throws Exception {
+        try (LogLines log = new LogLines()) {
+            play(SERVER, "", s -> {
+                for (int i = 0; i < 25; i++) {
+                    s.append("s" + i, "one");
+                    s.delete("s" + i);
+                }
+                s.run(5_000);
+                log.assertHas("stream 's0' is deleted on request");
+                assertEquals(20, log.with("is deleted on request").size());
+                log.assertHas("requests have also deleted 5 streams: 's20'");
+            });
+        }
+    }
+
+    @Test
     void aShorterLimitIsLogged() throws Exception {
         try (LogLines log = new LogLines()) {
             play(SERVER, "", s -> {
