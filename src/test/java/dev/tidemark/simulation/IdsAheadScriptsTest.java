@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -87,6 +88,21 @@ class IdsAheadScriptsTest {
             s.run(3_000);
             s.assertWhole("untouched", "before", "now");
             assertEquals(List.of("before", "ahead", "later"), s.read("written").events());
+        });
+    }
+
+    @Test
+    void aTierWithIdsAheadIsNotTakenForANewerCopy() throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            appendAhead(s, "plain");
+            s.stop();
+            s.world.time.stepClock(-AHEAD_MS);
+            for (String how : List.of("stop", "kill", "stop")) {
+                s.start();
+                s.run(20_000);
+                assertEquals("", s.figures().tier().warning());
+                end(s, how);
+            }
         });
     }
 

@@ -358,7 +358,7 @@ public class TieredStorage extends DiskStorage {
 
         @Override
         public long earlierIdsBelowMs() {
-            return dependencies.ids().ids.startMs();
+            return dependencies.ids().ids.earlierIdsBelowMs();
         }
 
         @Override
