@@ -82,7 +82,7 @@ public final class ArchiveFaults {
                 .map(stream -> "the damaged file " + stream.getValue().get(0).getFileName() + " of "
                         + stream.getKey().name()
                         + " was put aside" + (count > 1 ? ", and " + (count - 1) + " more" : "")
-                        + "; readers are told of a gap if events are missing; remove the file "
+                        + "; readers are told of a gap if events are missing; it may be their only copy, so save it, and then remove the file "
                         + stream.getValue().get(0).toAbsolutePath().normalize() + " to end this warning")
                 .orElse("");
     }
