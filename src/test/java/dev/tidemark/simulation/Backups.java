@@ -243,6 +243,13 @@ final class Backups {
     private void checkStaysErased(RestoredStream earlier, RestoredStream stream) {
         if (earlier != null && (!model.hasLostData() || restoredAtLosses == model.losses())) {
             checkErased(earlier, stream);
+            world.check(
+                    !earlier.record().id().equals(stream.record().id())
+                            || model.payloads
+                                    .erasedIn(stream.record())
+                                    .containsAll(model.payloads.erasedIn(earlier.record())),
+                    "the restored %s has forgotten erasures",
+                    stream.record().id());
         }
     }
 

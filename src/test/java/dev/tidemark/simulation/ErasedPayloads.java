@@ -144,15 +144,20 @@ final class ErasedPayloads {
         world.check(left.isEmpty(), "shard %d keeps payloads that count as swept: %.900s", shard, left);
     }
 
-    /** The marks of all events that the present owners list as erased. */
+    /** The marks of the events that the present owners list as erased. */
     Set<Mark> erasedNow() {
         Set<Mark> all = new HashSet<>();
         for (int shard = 0; shard < site.plan.shards(); shard++) {
             for (KeeperStream stream : streamsOf(site.shard(shard))) {
                 // A member's horizon also passes the events of other members, which may not be erased yet.
-                if (stream.membership() == null) {
-                    all.addAll(erasedIn(stream.record()));
-                }
+                Erasure erasure = stream.erasure();
+                marks.getOrDefault(stream.id(), Map.of()).forEach((id, mark) -> {
+                    if (stream.membership() == null
+                            ? erasure.covers(id)
+                            : erasure.singles().containsKey(id)) {
+                        all.add(mark);
+                    }
+                });
             }
         }
         return all;

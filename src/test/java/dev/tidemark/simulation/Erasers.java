@@ -83,8 +83,10 @@ final class Erasers {
     /** Checks that erasures outlast a recovery, whether they were swept before or not. Nothing may fail meanwhile. */
     void outlast(String what, Recovery recovery) throws IOException {
         Set<Mark> erased = model.payloads.erasedNow();
+        // A sweep after the recovery could make up for payloads that have come back.
+        boolean leavesUnswept = dice.oneIn(3);
         for (ErasingClient one : all) {
-            erased.addAll(one.eraseForGood(dice.oneIn(2)));
+            erased.addAll(one.eraseForGood(leavesUnswept));
         }
         recovery.run();
         all.forEach(ErasingClient::checkRead);

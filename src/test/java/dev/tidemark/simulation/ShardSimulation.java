@@ -132,6 +132,8 @@ final class ShardSimulation implements BackupTraffic.Others {
                 streams().forEach(readers::read);
             }
             readEverything();
+            // The backup's older segments then have the payloads of the last erasures.
+            var unused = backups.run(false, BackupRequests.NOTHING);
             erasers.settle();
             backups.complete();
             collections.forEach(CollectionClient::end);
@@ -141,10 +143,8 @@ final class ShardSimulation implements BackupTraffic.Others {
             }
             recover();
             erasers.delete();
-            if (world.dice("deleted erasers").oneIn(2)) {
-                // Restores them as deleted streams.
-                backups.complete();
-            }
+            // Restores them as deleted streams.
+            backups.complete();
             deleteEverything();
             if (!plan.inCluster() && plan.loss() == Plan.Loss.NOTHING) {
                 world.holds.oneJobIn = 0;
