@@ -138,7 +138,7 @@ public record JournalDirectory(StreamDirectory streams) {
                 .filter(StreamName::isOfCheckpoints)
                 .map(StreamName::owner);
         List<Future<Void>> deletions = Stream.concat(owners().stream(), withCheckpoints)
-                .filter(name -> streams.find(name) == null && !mayReturn.test(name))
+                .filter(name -> streams.find(name) == null && !staysForNow(name, mayReturn))
                 .map(name -> streams.nameLocks.<Void>run(
                         name,
                         () -> streams.find(name) == null
@@ -149,6 +149,15 @@ public record JournalDirectory(StreamDirectory streams) {
                                 : Future.succeededFuture()))
                 .toList();
         return Future.join(deletions).onFailure(failure -> streams.mayHaveStrayJournals.set(true));
+    }
+
+    /** True if a stream may return. The next call then looks again, because the stream may yet prove to be deleted. */
+    private boolean staysForNow(StreamName stream, Predicate<StreamName> mayReturn) {
+        boolean stays = mayReturn.test(stream);
+        if (stays) {
+            streams.mayHaveStrayJournals.set(true);
+        }
+        return stays;
     }
 
     public Future<Void> delete(KeeperStream journal) {
