@@ -59,7 +59,7 @@ public final class Archive implements AutoCloseable {
 
     /** The message for a folder that was missing at the start, although Redis has its stream. */
     private static final String ABSENT =
-            "wasn't there when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
+            "wasn't there, or had no readable record, when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
     private final Path root;
     /** Notices if {@link #root} is replaced while the server runs, for example by another disk. */

@@ -292,7 +292,8 @@ public final class ArchiveCopy {
      */
     private void beginAtRecordedRemoval(PartBuilder builder) {
         Position expired = Beginning.of(removed.get()).recorded();
-        boolean isLost = new Beginning(Position.max(expired, erasure.through()), builder.totals.last).isLost();
+        builder.excused = Position.max(expired, erasure.through());
+        boolean isLost = new Beginning(builder.excused, builder.totals.last).isLost();
         // The totals are empty if the oldest file's first waypoint is unreadable.
         if (isLost || (builder.totals.last.equals(Position.ZERO) && expired.isAfter(Position.ZERO))) {
             ArchiveTotals pruned = archive.pruned();
@@ -341,6 +342,8 @@ public final class ArchiveCopy {
             // then knows that all events up to there come from the earlier copy.
             builder.totals.last = Position.max(builder.totals.last, last);
         }
+        // The reader passes a file without a word if its header says that it is empty.
+        builder.isHolePending |= builder.count == 0 && excerpt.isWaypoint() && excerpt.compareKey(builder.excused) > 0;
         // A hole shows in two ways. Either the reader has skipped unreadable excerpts. Or a whole file is missing, and
         // the next file's waypoint has the key of an event that this copy hasn't seen.
         builder.containsHole |=
@@ -509,6 +512,8 @@ public final class ArchiveCopy {
          * lies above the part's start, the part begins with a hole. Used only if there is an earlier copy.
          */
         private Position lostThrough = Position.ZERO;
+        /** In the first part of a whole copy, a record of their removal excuses the events up to here. */
+        private Position excused = Position.MAX;
 
         // The key of the part's first excerpt, the id of its last event, and the totals after all excerpts so far.
         private Position first = Position.ZERO;

@@ -448,7 +448,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         excerpt.addTo(events);
         of(excerpt.stripe()).add(new OrdinalRange(excerpt.ordinal(), excerpt.ordinal()));
         last = id;
-        eventCount++;
+        eventCount += id.isAfter(record.erasure().through()) ? 1 : 0;
     }
 
     /** Appends the collected events as one slice, with blanks for those that the record lists as erased. */
@@ -478,7 +478,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         written = true;
     }
 
-    /** Number of events in the new archive. */
+    /** Number of events in the new archive that readers get: those above the erasure horizon. */
     public long events() {
         return eventCount;
     }

@@ -5,6 +5,7 @@ import dev.tidemark.archive.data.DiskReserve;
 import dev.tidemark.archive.data.KnownDirectory;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -119,6 +122,30 @@ public final class StreamRecords {
                 }
             });
             return new Listing(new ArrayList<>(here.values()), unfinished, missing, bad);
+        }
+
+        /**
+         * Returns this listing with the streams of its bad folders marked as absent, unless it has their names. Such a
+         * stream would otherwise look deleted to readers, writers and backups.
+         */
+        public Listing withUnreadable() {
+            if (bad.isEmpty()) {
+                return this;
+            }
+            Set<StreamName> taken = Stream.concat(streams.stream(), absent.stream())
+                    .map(record -> record.id().name())
+                    .collect(Collectors.toCollection(HashSet::new));
+            List<StreamRecord> all = new ArrayList<>(absent);
+            for (BadRecord one : bad) {
+                StreamName name = StreamName.ofDiskName(
+                        String.valueOf(Disk.directoryOf(one.folder()).getFileName()));
+                Generation generation =
+                        Generation.parseOrNull(String.valueOf(one.folder().getFileName()));
+                if (name != null && generation != null && !name.isShared() && taken.add(name)) {
+                    all.add(new StreamRecord(new StreamId(name, generation), Map.of(), 0, false));
+                }
+            }
+            return new Listing(streams, unfinished, all, bad);
         }
     }
 

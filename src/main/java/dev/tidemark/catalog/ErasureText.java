@@ -1,10 +1,14 @@
 package dev.tidemark.catalog;
 
+import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * {"through":"…-4","events":5,"next":"…-5","stamp":1764440000123,"singles":{"…-9":1764440000456},"swept":0,"since":1764440000123}
  * </pre>
+ *
+ * If age limits have raised the horizon, it also has {@code "aged":{"requested":"…-1","by_event_age":"…-1","singles":["…-3"]}}. An older
+ * server drops that, and all erasures then count as requested.
  */
 final class ErasureText {
     private ErasureText() {}
@@ -29,6 +36,19 @@ final class ErasureText {
                 .put("singles", singles)
                 .put("swept", erasure.swept())
                 .put("since", erasure.sinceMs());
+        Aged aged = erasure.aged();
+        if (aged.requested().isBefore(horizon.last())) {
+            json.put(
+                    "aged",
+                    new JsonObject()
+                            .put("requested", aged.requested().entryId())
+                            .put("by_event_age", aged.byEventAge().entryId())
+                            .put(
+                                    "singles",
+                                    new JsonArray(aged.singles().stream()
+                                            .map(Position::entryId)
+                                            .toList())));
+        }
         JsonObject proofs = new JsonObject();
         erasure.proofs().forEach((id, cursor) -> proofs.put(id.entryId(), cursor));
         return proofs.isEmpty() ? json : json.put("proofs", proofs);
@@ -44,15 +64,27 @@ final class ErasureText {
         NavigableMap<Position, String> proofs = new TreeMap<>();
         json.getJsonObject("proofs", new JsonObject())
                 .forEach(one -> proofs.put(Position.ofEntryId(one.getKey()), (String) one.getValue()));
+        Position through = Position.ofEntryId(json.getString("through", ""));
+        JsonObject aged = json.getJsonObject("aged");
         return new Erasure(
                 new Erasure.Horizon(
-                        Position.ofEntryId(json.getString("through", "")),
+                        through,
                         json.getLong("events", 0L),
                         Position.ofEntryId(json.getString("next", "")),
                         json.getLong("stamp", 0L)),
                 singles,
                 proofs,
                 json.getLong("swept", 0L),
-                json.getLong("since", 0L));
+                json.getLong("since", 0L),
+                aged == null ? Aged.noneBelow(through) : aged(aged));
+    }
+
+    private static Aged aged(JsonObject json) {
+        NavigableSet<Position> singles = new TreeSet<>();
+        json.getJsonArray("singles", new JsonArray()).forEach(id -> singles.add(Position.ofEntryId((String) id)));
+        return new Aged(
+                Position.ofEntryId(json.getString("requested", "")),
+                Position.ofEntryId(json.getString("by_event_age", "")),
+                singles);
     }
 }

@@ -135,6 +135,11 @@ public record StreamRecord(
         });
     }
 
+    /** The next revision, with other chosen settings, none of them a lifetime. */
+    public StreamRecord withSettings(Map<Setting, ?> chosen) {
+        return revised(next -> next.settings = chosen);
+    }
+
     /** The next revision, with another life; this one if it is the same. */
     public StreamRecord with(Life other) {
         return other.equals(life) ? this : revised(next -> next.life = other);
@@ -261,7 +266,7 @@ public record StreamRecord(
     public boolean staysDirect() {
         return settings.containsKey(Setting.COLLECT)
                 || id.name().isOfCheckpoints()
-                || erasure.singles().size() > YOUNG_SINGLES_MAX;
+                || erasure.singles().size() + erasure.aged().singles().size() > YOUNG_SINGLES_MAX;
     }
 
     /** True for a member other than the head. Each attempt to create one has the same id, that of its head. */

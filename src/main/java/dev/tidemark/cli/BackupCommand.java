@@ -11,6 +11,7 @@ import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.backup.BackupJob;
 import dev.tidemark.tier.backup.BackupSource;
 import dev.tidemark.tier.backup.LastRunFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -57,11 +58,14 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
         return run.failures == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 
+    @SuppressWarnings("try") // the lock is only held
     private Outcome run(TidemarkClient client) {
         HttpBackupSource source = new HttpBackupSource(client);
-        List<BackupSource.Listed> streams = source.streams();
-        try {
-            DirectoryStore store = new DirectoryStore(directory);
+        DirectoryStore store = new DirectoryStore(directory);
+        Runnable waits = () -> terminal.note("another backup into " + directory + " is running; waiting for its end");
+        try (Closeable unused = store.lock("backup.lock", waits)) {
+            // The list must be newer than the last run, or that run's new streams would count as deleted.
+            List<BackupSource.Listed> streams = source.streams();
             BackupJob job = new BackupJob(source, store, this);
             try {
                 job.run(streams);

@@ -58,6 +58,11 @@ final class RestoreCommand implements Callable<Integer> {
             description = "Mark no gap where the backup ends: nothing was appended since, or the loss is settled.")
     private boolean acceptsLoss;
 
+    @Option(
+            names = "--no-age-limits",
+            description = "Drop archive_max_age and event_max_age, and restore the events that these have removed.")
+    private boolean dropsAgeLimits;
+
     private int streams;
     private boolean hasQueue;
 
@@ -66,8 +71,8 @@ final class RestoreCommand implements Callable<Integer> {
 
     private int damaged;
 
-    /** Members of spread streams that were left out. */
-    private int members;
+    /** Members of spread streams that were left out, and streams that the last run of the backup has missed. */
+    private int missing;
 
     RestoreCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -79,15 +84,18 @@ final class RestoreCommand implements Callable<Integer> {
         try {
             ObjectStore store =
                     UndeletedView.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
-            List<String> leftOut = OfflineRestore.run(store, data, acceptsLoss, this::report, terminal::note);
+            OfflineRestore.Outcome outcome = OfflineRestore.run(
+                    store, data, new OfflineRestore.Options(acceptsLoss, dropsAgeLimits), this::report, terminal::note);
             if (acceptsLoss) {
                 OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
             }
-            leftOut.forEach(terminal::note);
-            members = leftOut.size();
-            UnfinishedRunFile.warning(store).ifPresent(terminal::note);
-            BackupCheck check = new BackupCheck(store);
-            if (check.isOfShard()) {
+            outcome.leftOut().forEach(terminal::note);
+            missing = outcome.leftOut().size();
+            UnfinishedRunFile.read(store).ifPresent(unfinished -> {
+                terminal.note(unfinished.warning());
+                missing += unfinished.missing().size();
+            });
+            if (new BackupCheck(store).isOfShard()) {
                 terminal.note("this is one shard of a cluster; the streams of the others aren't restored");
             }
             if (hasQueue) {
@@ -96,9 +104,8 @@ final class RestoreCommand implements Callable<Integer> {
                     terminal.note("a stream's line counts only its folder; newer events may be in the shared queue");
                 }
             }
-            List<String> unrecorded = check.unrecorded();
-            unrecorded.forEach(terminal::note);
-            damaged = damagedStreams.size() + unrecorded.size();
+            outcome.findings().forEach(terminal::note);
+            damaged = damagedStreams.size() + outcome.findings().size();
             expired = OfflineRestore.expired(data, System.currentTimeMillis());
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
@@ -110,14 +117,14 @@ final class RestoreCommand implements Callable<Integer> {
         terminal.print(streams + (streams == 1 ? " stream" : " streams") + (hasQueue ? " and the shared queue" : "")
                 + " restored"
                 + (damaged == 0 ? "" : ", " + damaged + " with damage")
-                + (members == 0 ? "" : ", " + members + " left out")
+                + (missing == 0 ? "" : ", " + missing + " left out")
                 + (expired == 0 ? "" : "; " + expired + " will expire at the first start") + "\n");
         terminal.flush();
         if (!acceptsLoss) {
             terminal.note(
                     "readers get a gap where the backup ends; Redis clients that only repeat a failed read need resp.on_gap: once");
         }
-        return damaged + members == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
+        return damaged + missing == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
     }
 
     private void report(Restore.Restored stream) {

@@ -5,6 +5,7 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.ServerOptions;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.event.CheckProgress;
@@ -193,15 +194,22 @@ final class VerifyCommand implements Callable<Integer> {
 
     /** Checks a backup, or the tier of a server or shard. Returns false if the store lacks the requested streams. */
     private boolean backup(ObjectStore store) throws IOException {
-        UnfinishedRunFile.warning(store).ifPresent(terminal::note);
+        UnfinishedRunFile.read(store).ifPresent(unfinished -> {
+            terminal.note(unfinished.warning());
+            damages += stream == null ? unfinished.missing().size() : 0;
+        });
         BackupCheck check = new BackupCheck(store);
         checked = inShard.strip();
-        if (stream == null) {
-            check.unrecorded().forEach(what -> finding(true, "damage", null, null, what));
-        }
+        long damagesBefore = damages;
+        check.unrecorded(stream).forEach(what -> finding(true, "damage", null, null, what));
         long before = queues;
-        if (check.run(stream, this::checked) == 0 && queues == before) {
-            return stream == null && (check.isOfShard() || !inShard.isEmpty());
+        int found = check.run(stream, this::checked);
+        found += check.runDeleted(stream, this::checkedDeleted, what -> {
+            checked = "";
+            finding(true, "damage", null, null, what);
+        });
+        if (found == 0 && queues == before) {
+            return damages > damagesBefore || (stream == null && (check.isOfShard() || !inShard.isEmpty()));
         }
         if (stream != null && queues > before) {
             noteQueue();
@@ -215,11 +223,21 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     private void checked(BackupCheck.Checked backedUp) {
-        Generation generation = backedUp.stream().generation();
         begin(backedUp.stream().name(), backedUp.member() < 0 ? inShard : " (member " + backedUp.member() + ")");
         if (!inShard.isEmpty() && backedUp.member() > 0) {
             streams--; // only its head counts as a stream
         }
+        printResult(backedUp);
+    }
+
+    private void checkedDeleted(BackupCheck.Checked backedUp) {
+        begin(backedUp.stream().name(), " (deleted)");
+        streams -= isHidden ? 0 : 1;
+        printResult(backedUp);
+    }
+
+    private void printResult(BackupCheck.Checked backedUp) {
+        Generation generation = backedUp.stream().generation();
         backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
         end(
                 backedUp.segments(),
@@ -244,19 +262,42 @@ final class VerifyCommand implements Callable<Integer> {
                         .toList()
                 : List.of(Arguments.stream(only));
         for (String name : names) {
-            begin(new StreamName(name), "");
-            read(client.call("POST", Map.of(), "streams", name, "verify"), client.toString());
-            InputStream journal = new HttpBackupSource(client)
-                    .ofJournal("POST", new StreamName(name).journal(), BackupSource.WHOLE, "verify");
-            if (journal != null) {
-                begin(new StreamName(name).journal(), "");
-                read(journal, client.toString());
+            try {
+                online(client, new StreamName(name));
+            } catch (TidemarkException refused) {
+                // One stream's refusal doesn't concern the others. Status 0 means that no response came.
+                if (only != null || refused.status() == 0 || refused.status() == 401) {
+                    throw refused;
+                }
+                skip(new StreamName(name), client, refused.getMessage());
             }
         }
         return names.size();
     }
 
-    private void read(InputStream response, String url) {
+    private void online(TidemarkClient client, StreamName name) {
+        begin(name, "");
+        read(client.call("POST", Map.of(), "streams", name.value(), "verify"), client, name);
+        InputStream journal =
+                new HttpBackupSource(client).ofJournal("POST", name.journal(), BackupSource.WHOLE, "verify");
+        if (journal != null) {
+            begin(name.journal(), "");
+            read(journal, client, name);
+        }
+    }
+
+    /** Reports a stream whose check has failed. That is a finding, unless the stream is gone by now. */
+    private void skip(StreamName name, TidemarkClient client, @Nullable String why) {
+        if (new HttpBackupSource(client).isGone(name)) {
+            streams--;
+            terminal.note(name + " has expired or was deleted during this run");
+        } else {
+            finding(true, "unchecked", null, null, String.valueOf(why));
+        }
+    }
+
+    private void read(InputStream response, TidemarkClient client, StreamName name) {
+        String url = client.toString();
         JsonFields end = null;
         try (response) {
             LineReader lines = new LineReader(response, LINE_BYTES_MAX);
@@ -281,10 +322,12 @@ final class VerifyCommand implements Callable<Integer> {
                 }
             }
         } catch (IOException | JsonFields.Malformed e) {
-            throw CommandFailure.notReachable(CommandFailure.lost(url, e) + "; the check isn't complete");
+            breaksOff(name, client, CommandFailure.lost(url, e));
+            return;
         }
         if (end == null) {
-            throw CommandFailure.notReachable("the answer of " + url + " was cut; the check isn't complete");
+            breaksOff(name, client, "the answer of " + url + " was cut");
+            return;
         }
         end(
                 end.number("files", 0),
@@ -293,6 +336,14 @@ final class VerifyCommand implements Callable<Integer> {
                 end.text("first"),
                 end.text("last"),
                 end.number("compared", 0));
+    }
+
+    /** A response also breaks off if its stream is deleted meanwhile. The other streams are then still checked. */
+    private void breaksOff(StreamName name, TidemarkClient client, String why) {
+        if (stream != null || !new HttpBackupSource(client).isGone(name)) {
+            throw CommandFailure.notReachable(why + "; the check isn't complete");
+        }
+        skip(name, client, why);
     }
 
     // ---- output: a line for each finding, a summary of each stream, and progress on a terminal

@@ -1,5 +1,6 @@
 package dev.tidemark.erase;
 
+import dev.tidemark.event.Aged;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -148,8 +149,9 @@ public final class AgeEraser {
     }
 
     private Future<Void> eraseThrough(KeeperStream stream, Position bound, RemovalLog.Kind cause) {
+        Aged.Cause limit = cause == RemovalLog.Kind.OVERDUE ? Aged.Cause.ARCHIVE_MAX_AGE : Aged.Cause.EVENT_MAX_AGE;
         return countRemoved(stream)
-                .compose(before -> recorder.raiseHorizon(stream.id(), bound)
+                .compose(before -> recorder.raiseHorizon(stream.id(), bound, limit)
                         .onSuccess(raised -> removals.add(
                                 cause, stream.name(), stream.erasure().horizon().events() - before)));
     }

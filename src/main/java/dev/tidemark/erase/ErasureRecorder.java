@@ -1,5 +1,6 @@
 package dev.tidemark.erase;
 
+import dev.tidemark.event.Aged;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.ReservedType;
@@ -16,6 +17,7 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
+import java.lang.annotation.Target;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -87,7 +89,16 @@ public final class ErasureRecorder implements EraseCalls {
 
     @Override
     public Future<Void> eraseThrough(StreamId id, Position bound) {
-        return raiseHorizon(id, bound).compose(raised -> uploadRecord(id));
+        return raiseHorizon(id, bound, Aged.Cause.REQUEST)
+                .compose(raised -> of(id, stream -> markRequested(stream, erasure -> erasure.requestedThrough(bound))))
+                .compose(marked -> uploadRecord(id));
+    }
+
+    /** Records a request for events that are erased already. If only an age limit has erased them, a restore could bring them back. */
+    private Future<Void> markRequested(KeeperStream stream, UnaryOperator<Erasure> change) {
+        return change.apply(stream.erasure()).equals(stream.erasure())
+                ? Future.succeededFuture()
+                : writes.revise(stream, change);
     }
 
     /**
@@ -99,7 +110,7 @@ public final class ErasureRecorder implements EraseCalls {
     }
 
     /** Erases the events up to a bound, and doesn't wait for the tier to have the record. */
-    Future<Void> raiseHorizon(StreamId id, Position bound) {
+    Future<Void> raiseHorizon(StreamId id, Position bound, Aged.Cause cause) {
         return of(
                 id,
                 stream -> newestThrough(stream, bound)
@@ -114,7 +125,8 @@ public final class ErasureRecorder implements EraseCalls {
                                                                 last,
                                                                 events,
                                                                 next,
-                                                                ports.clock().wallMs()))))));
+                                                                ports.clock().wallMs(),
+                                                                cause))))));
     }
 
     private Future<Position> newestThrough(KeeperStream stream, Position bound) {
@@ -180,7 +192,8 @@ public final class ErasureRecorder implements EraseCalls {
                         + " can't show that one event is erased; allowed is to erase all events up to it");
             }
             return stream.erasure().covers(event)
-                    ? Future.succeededFuture()
+                    ? markRequested(
+                            stream, erasure -> erasure.with(event, ports.clock().wallMs()))
                     : ports.reads()
                             .event(id.name(), id.generation().idText(event))
                             .compose(found -> {
@@ -196,10 +209,10 @@ public final class ErasureRecorder implements EraseCalls {
     }
 
     private Erasure withSingle(KeeperStream stream, Erasure erasure, Position event, byte[] payload) {
-        if (erasure.covers(event)) {
-            return erasure;
-        }
         Erasure blanked = erasure.with(event, ports.clock().wallMs());
+        if (erasure.covers(event)) {
+            return blanked;
+        }
         Erasure next = stream.settings().isCollection() ? blanked.withProof(event, proofOf.apply(payload)) : blanked;
         if (next.entries() > SINGLES_MAX
                 || sweeper.singles() + next.entries() - erasure.entries() > SHARD_SINGLES_MAX) {

@@ -17,17 +17,29 @@ import java.util.TreeMap;
  * @param proofs in a collection, the cursors in its sources that these events had. Without them, a restore would copy the events again
  * @param swept no file has the payloads of the erasures up to this stamp
  * @param sinceMs stamp of the oldest erasure that isn't swept, or an earlier one; 0 if there is none
+ * @param aged the part below the horizon that only age limits have erased
  */
 public record Erasure(
         Horizon horizon,
         NavigableMap<Position, Long> singles,
         NavigableMap<Position, String> proofs,
         long swept,
-        long sinceMs) {
+        long sinceMs,
+        Aged aged) {
     public static final Erasure NONE =
             new Erasure(new Horizon(Position.ZERO, 0, Position.ZERO, 0), new TreeMap<>(), new TreeMap<>(), 0, 0);
 
     private static final byte[] BLANK = "{\"erased\":true}".getBytes(StandardCharsets.US_ASCII);
+
+    /** Erasures that were all requested. */
+    public Erasure(
+            Horizon horizon,
+            NavigableMap<Position, Long> singles,
+            NavigableMap<Position, String> proofs,
+            long swept,
+            long sinceMs) {
+        this(horizon, singles, proofs, swept, sinceMs, Aged.noneBelow(horizon.last));
+    }
 
     /**
      * The end of the erased old events.
@@ -79,8 +91,13 @@ public record Erasure(
 
     // ---- changes
 
-    /** With a higher horizon; this one if it has that already. */
+    /** With a higher horizon, on request; this one if it has that already. */
     public Erasure raised(Position last, long events, Position next, long nowMs) {
+        return raised(last, events, next, nowMs, Aged.Cause.REQUEST);
+    }
+
+    /** With a higher horizon; this one if it has that already. */
+    public Erasure raised(Position last, long events, Position next, long nowMs, Aged.Cause cause) {
         long stamp = Math.max(nowMs, stamp() + 1);
         return last.isAfter(through())
                 ? new Erasure(
@@ -88,18 +105,42 @@ public record Erasure(
                         new TreeMap<>(singles.tailMap(last, false)),
                         new TreeMap<>(proofs.tailMap(last, false)),
                         swept,
-                        isSwept() ? stamp : sinceMs)
+                        isSwept() ? stamp : sinceMs,
+                        aged.with(singles.headMap(last, true).keySet()).through(last, cause))
                 : this;
+    }
+
+    /** Records a request to erase all events up to a position, as far as an age limit has erased them already. */
+    public Erasure requestedThrough(Position bound) {
+        return with(aged.through(Position.min(bound, through()), Aged.Cause.REQUEST));
+    }
+
+    /** The same erasures, of which a restore may undo those of {@code event_max_age} too. */
+    public Erasure withoutEventAge() {
+        return with(new Aged(aged.requested(), aged.requested(), aged.singles()));
+    }
+
+    private Erasure with(Aged other) {
+        return new Erasure(horizon, singles, proofs, swept, sinceMs, other);
+    }
+
+    /** With a lower horizon, for a restore that brings aged events back. Requested single erasures stay. */
+    public Erasure lowered(Position last, long events, Position next) {
+        NavigableMap<Position, Long> all = new TreeMap<>(singles);
+        aged.singles().tailSet(last, false).forEach(event -> all.put(event, horizon.stamp));
+        Horizon lower = last.equals(Position.ZERO) ? NONE.horizon : new Horizon(last, events, next, horizon.stamp);
+        Erasure unswept = new Erasure(lower, all, proofs, 0, stamp(), aged.below(last));
+        return unswept.isEmpty() ? NONE : unswept;
     }
 
     public Erasure with(Position event, long nowMs) {
         if (covers(event)) {
-            return this;
+            return event.isAfter(through()) ? this : with(aged.with(List.of(event)));
         }
         long stamp = Math.max(nowMs, stamp() + 1);
         NavigableMap<Position, Long> more = new TreeMap<>(singles);
         more.put(event, stamp);
-        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs);
+        return new Erasure(horizon, more, proofs, swept, isSwept() ? stamp : sinceMs, aged);
     }
 
     public Erasure withProof(Position copy, String cursor) {
@@ -108,19 +149,20 @@ public record Erasure(
         }
         NavigableMap<Position, String> more = new TreeMap<>(proofs);
         more.put(copy, cursor);
-        return new Erasure(horizon, singles, more, swept, sinceMs);
+        return new Erasure(horizon, singles, more, swept, sinceMs, aged);
     }
 
     /** Records the event after a horizon, unless the horizon has moved. */
     public Erasure followedBy(Position last, Position next) {
         return last.equals(through())
-                ? new Erasure(new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs)
+                ? new Erasure(
+                        new Horizon(last, horizon.events, next, horizon.stamp), singles, proofs, swept, sinceMs, aged)
                 : this;
     }
 
     /** @param beganMs time at which the sweep took the erasures up to that stamp */
     public Erasure sweptThrough(long stamp, long beganMs) {
-        return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0);
+        return new Erasure(horizon, singles, proofs, stamp, stamp() > stamp ? beganMs : 0, aged);
     }
 
     /** The erasures of two members of a spread stream, as those of one stream that is still to be swept. */

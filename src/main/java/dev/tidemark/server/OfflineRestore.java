@@ -15,6 +15,7 @@ import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Setting;
@@ -27,8 +28,10 @@ import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.LastRunFile;
 import dev.tidemark.tier.backup.Restore;
+import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -85,6 +88,33 @@ public final class OfflineRestore {
             Consumer<Restore.Restored> report,
             Consumer<String> notes)
             throws IOException {
+        return run(backup, directory, new Options(acceptsLoss, false), report, notes).leftOut;
+    }
+
+    /**
+     * The operator's choices.
+     *
+     * @param acceptsLoss true if the server is to mark no gap where the backup ends
+     * @param dropsAgeLimits true if the streams lose their age limits, and get back the events that these have erased
+     */
+    public record Options(boolean acceptsLoss, boolean dropsAgeLimits) {}
+
+    /**
+     * The faults that belong to no restored stream.
+     *
+     * @param leftOut a message for each member of a spread stream that was left out
+     * @param findings a message for each stream without a usable record, and for other damage
+     */
+    public record Outcome(List<String> leftOut, List<String> findings) {}
+
+    /** Writes everything that the backup has, with all options. */
+    public static Outcome run(
+            ObjectStore backup,
+            Path directory,
+            Options options,
+            Consumer<Restore.Restored> report,
+            Consumer<String> notes)
+            throws IOException {
         mustBeEmpty(directory);
         try (DataDirectory data = DataDirectory.open(directory)) {
             data.mark(FormatMark.of(backup));
@@ -93,12 +123,24 @@ public final class OfflineRestore {
             LongFiles.markNew(data);
             Restore restore = new Restore(backup, report, Clock.system(), notes);
             restore.writeLongFilesIn(data);
+            if (options.dropsAgeLimits) {
+                restore.dropAgeLimits();
+            }
             data.fillArchive(restore::run);
             RestoredLastRun.write(data, LastRunFile.read(backup));
-            if (acceptsLoss) {
-                notes.accept(acceptLoss(data, restore.withoutEnd()));
+            if (options.acceptsLoss) {
+                // The last run may have missed events that were appended before it.
+                Set<Generation> unfinished = UnfinishedRunFile.read(backup)
+                        .map(UnfinishedRunFile.Unfinished::generations)
+                        .orElse(Set.of());
+                Set<StreamId> withoutEnd = new HashSet<>(restore.withoutEnd());
+                restore.records().stream()
+                        .map(StreamRecord::id)
+                        .filter(stream -> unfinished.contains(stream.generation()))
+                        .forEach(withoutEnd::add);
+                notes.accept(acceptLoss(data, withoutEnd));
             }
-            return restore.leftOut();
+            return new Outcome(restore.leftOut(), restore.findings());
         } catch (DataDirectory.Refused e) {
             throw new ConfigurationException(String.valueOf(e.getMessage()));
         }
@@ -113,7 +155,7 @@ public final class OfflineRestore {
         NameList damaged = new NameList();
         withoutEnd.stream().map(StreamId::name).sorted().forEach(name -> damaged.add(name.toString()));
         return "the loss is accepted: readers get no gap where the backup ends"
-                + (damaged.isEmpty() ? "" : ", except in these damaged streams: " + damaged)
+                + (damaged.isEmpty() ? "" : ", except in these damaged or incomplete streams: " + damaged)
                 + ". Stop the old server before you start the new one";
     }
 

@@ -1,6 +1,5 @@
 package dev.tidemark.tier;
 
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.ObjectStore.Stored;
@@ -10,6 +9,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -60,7 +60,14 @@ public record BackupGeneration(StreamRecord record, Stored object, List<Stored> 
 
     private static Optional<BackupGeneration> readOne(ObjectStore backup, List<Stored> records) throws IOException {
         for (int i = records.size() - 1; i >= 0; i--) {
-            StreamRecord record = RecordText.parse(StreamObjects.text(backup, records.get(i)));
+            Stored object = records.get(i);
+            StreamRecord record = Objects.requireNonNull(StreamObjects.owning(object.name()))
+                    .parseRecord(object.name(), StreamObjects.text(backup, object));
+            // An older record may lack erasures.
+            if (i + 1 < records.size()
+                    && StreamObjects.numberOf(records.get(i + 1).name()) > StreamObjects.numberOf(object.name()) + 1) {
+                throw new IOException("the record before " + records.get(i + 1).name() + " is missing");
+            }
             if (!record.deleted()) {
                 return Optional.of(
                         new BackupGeneration(record, records.get(i), records.subList(i + 1, records.size())));

@@ -45,15 +45,24 @@ public final class DeletedNames {
         ParallelRequests.run(
                 backup,
                 records.stream().filter(ofOne -> ofOne.size() > 1).toList(),
-                ofOne -> RecordText.parse(StreamObjects.text(backup, ofOne.get(ofOne.size() - 1))),
-                newest -> {
+                ofOne -> readable(StreamObjects.text(backup, ofOne.get(ofOne.size() - 1))),
+                found -> found.ifPresent(newest -> {
                     // The old events of a recreated adopted key aren't deleted: they keep their generation under
                     // another name.
                     if (newest.deleted() && folders.getOrDefault(newest.id().generation(), 1) == 1) {
                         deleted.add(newest);
                     }
-                });
+                }));
         return of(deleted).map(names -> "deleted streams are left out, unless you add --with-deleted NAME: " + names);
+    }
+
+    private static Optional<StreamRecord> readable(String record) {
+        try {
+            return Optional.of(RecordText.parse(record));
+        } catch (IOException damaged) {
+            // The restore names the damaged record.
+            return Optional.empty();
+        }
     }
 
     /**

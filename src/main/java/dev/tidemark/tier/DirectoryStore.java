@@ -4,6 +4,7 @@ import dev.tidemark.archive.data.Disk;
 import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.runtime.YieldPoints;
 import dev.tidemark.tier.owner.Tombstones;
+import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -49,6 +50,31 @@ public final class DirectoryStore implements ObjectStore {
      */
     public DirectoryStore(Path root) {
         this.root = root;
+    }
+
+    /**
+     * Waits until no other process holds the lock of a file in the directory, and takes it.
+     *
+     * @param beforeWaiting runs if another process has the lock
+     */
+    public Closeable lock(String name, Runnable beforeWaiting) throws IOException {
+        try {
+            Disk.createDirectories(root);
+            FileChannel file =
+                    FileChannel.open(root.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+            try {
+                if (file.tryLock() == null) {
+                    beforeWaiting.run();
+                    var unused = file.lock();
+                }
+                return file;
+            } catch (IOException e) {
+                file.close();
+                throw e;
+            }
+        } catch (IOException e) {
+            throw new IOException(Disk.failed(root + " can't be written", e).getMessage(), e);
+        }
     }
 
     @Override
@@ -155,7 +181,9 @@ public final class DirectoryStore implements ObjectStore {
         try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
             for (Path entry : entries) {
                 String name = nameOf(entry);
-                if (!name.startsWith(prefix) || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
+                if (!name.startsWith(prefix)
+                        || ObjectStore.isForeign(name)
+                        || (name.endsWith(UNFINISHED) && !Files.isDirectory(entry))) {
                     continue;
                 }
                 if (ReservationCopy.isCopy(name)) {
@@ -221,7 +249,7 @@ public final class DirectoryStore implements ObjectStore {
 
     private void removeUnfinished(Path directory) throws IOException {
         for (Path entry : Disk.entries(directory)) {
-            if (Files.isDirectory(entry)) {
+            if (Files.isDirectory(entry) && !ObjectStore.isForeign(nameOf(entry))) {
                 removeUnfinished(entry);
             } else if (entry.toString().endsWith(UNFINISHED) && !FormatMark.isMark(nameOf(entry))) {
                 Files.deleteIfExists(entry);

@@ -13,7 +13,10 @@ public record MemberStore(ObjectStore backup, int member) implements ObjectStore
 
     /** The objects of one spread stream's member in this folder. */
     public TierListing listing(StreamId stream) throws IOException {
-        return new TierListing(list(StreamObjects.of(stream).folder()), false);
+        String folder = StreamObjects.of(stream).folder();
+        ContentList expected =
+                ContentList.read(this).only(entry -> entry.folder().equals(folder));
+        return new TierListing(list(folder), false, expected);
     }
 
     @Override

@@ -5,6 +5,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,13 @@ public interface ObjectStore {
         String response() {
             return response;
         }
+    }
+
+    /** True for the files that desktops, file servers and file systems leave in folders. No listing has them. */
+    static boolean isForeign(String name) {
+        String file = name.substring(name.lastIndexOf('/') + 1);
+        return file.startsWith(".")
+                || Set.of("Thumbs.db", "desktop.ini", "lost+found", "@eaDir").contains(file);
     }
 
     /** Stores the content of a file. The object is durable when the call returns. */

@@ -269,7 +269,7 @@ final class S3Store implements ObjectStore {
             }
         }
         // Not every store sorts. Some list their directories as objects.
-        objects.removeIf(object -> object.name().endsWith("/"));
+        objects.removeIf(object -> object.name().endsWith("/") || ObjectStore.isForeign(object.name()));
         objects.sort(Comparator.comparing(Stored::name));
         return objects;
     }

@@ -1,8 +1,11 @@
 package dev.tidemark.tier;
 
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.tier.backup.BackupCut;
@@ -46,6 +49,8 @@ public record StreamObjects(String folder) {
      * folder.
      */
     private static final long LAST_MS = 253_402_300_799_999L;
+
+    private static final String LISTED = ".listed.json";
 
     private static final String QUEUE = folderOf(StreamName.SHARED_QUEUE);
 
@@ -91,6 +96,32 @@ public record StreamObjects(String folder) {
         return folder + "stream/" + number(epoch) + "-" + number(n) + ".json";
     }
 
+    /**
+     * The name of a record in a backup that has a {@link ContentList}. The name shows that, so a copy of the backup
+     * can't lack the list unnoticed.
+     */
+    public String listedRecord(long n) {
+        return folder + "stream/" + number(EPOCH) + "-" + number(n) + LISTED;
+    }
+
+    public static boolean isListedRecord(String name) {
+        return name.endsWith(LISTED);
+    }
+
+    /** The number of a record, or of a {@link ContentList}, within its epoch; -1 for any other name. */
+    public static long numberOf(String name) {
+        String file = name.substring(name.lastIndexOf('/') + 1);
+        return file.matches("\\d{10}-\\d{10}(\\..*)?") ? Long.parseLong(file, 11, 21, 10) : -1;
+    }
+
+    /** The folder's path below a data directory's {@code archive}. */
+    public String diskFolder() {
+        String name = folder.substring(ROOT.length(), folder.indexOf('/', ROOT.length()));
+        // A long name ends with a tilde and a hash. Other names are shorter.
+        return name.replaceFirst("^(.{150})!(\\p{XDigit}{64})$", "$1~$2").replace('!', '%')
+                + folder.substring(ROOT.length() + name.length());
+    }
+
     /** The name for the record that follows {@code newest}, which is null if there is no record yet. */
     public String recordAfter(@Nullable String newest, long epoch) {
         String start = folder + "stream/" + number(epoch) + "-";
@@ -113,7 +144,30 @@ public record StreamObjects(String folder) {
 
     /** The content of a small object. */
     public static String text(ObjectStore store, ObjectStore.Stored object) throws IOException {
-        return new String(store.get(object.name(), 0, (int) object.bytes()), StandardCharsets.UTF_8);
+        // A bucket refuses an empty range.
+        return object.bytes() == 0
+                ? ""
+                : new String(store.get(object.name(), 0, (int) object.bytes()), StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Parses the content of a record in this folder.
+     *
+     * @throws IOException naming the object, if it is damaged or belongs to another stream
+     */
+    public StreamRecord parseRecord(String name, String text) throws IOException {
+        try {
+            StreamRecord record = RecordText.parse(text);
+            if (!of(record.id()).equals(this)) {
+                throw new IOException("it is the record of " + record.id());
+            }
+            return record;
+        } catch (IOException e) {
+            String why = text.isEmpty()
+                    ? "it is empty"
+                    : String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+            throw new IOException(name + " is damaged: " + Problem.visible(why), e);
+        }
     }
 
     public String segment(Range range) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -33,27 +34,35 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
      *
      * @param objects its newest record, its newest pruning marker, and the segments that a start would use
      * @param newest the last of these segments; null if there is none
+     * @param isRecordStored false if {@code record} differs from the stored one, which is damaged or hides aged events
      */
     public record StoredStream(
             StreamRecord record,
             List<Stored> objects,
-            @Nullable Stored newest) {}
+            @Nullable Stored newest,
+            boolean isRecordStored) {}
 
     /**
      * Lists a tier.
      *
-     * @throws IOException also if the tier has a newer format, or if its owner removes an object meanwhile
+     * @throws IOException also if the tier has a newer format or an unusable record, or if its owner removes an object meanwhile
      */
     public static TierContents of(ObjectStore store) throws IOException {
         List<Stored> claims = claims(store);
-        TierListing listing = TierListing.of(store, false);
+        TierListing listing = claims.isEmpty() ? TierListing.of(store) : TierListing.of(store, false);
         Map<String, Stored> lastInFolder = new HashMap<>();
         listing.objects().forEach(object -> lastInFolder.put(StreamObjects.folderOf(object.name()), object));
         List<StoredStream> streams = new ArrayList<>();
         // Let a Restore choose the streams and segments, as a start would. It writes nothing here. The two functions
         // say to use the records as they are stored, and that no older events are needed for this listing.
-        for (Restore.BackedUpStream stream :
-                new Restore(store, restored -> {}).streams(listing, UnaryOperator.identity(), record -> 0)) {
+        Restore restore = new Restore(store, restored -> {});
+        List<Restore.BackedUpStream> chosen = restore.streams(listing, UnaryOperator.identity(), record -> 0);
+        // A restore names the damage of a backup itself.
+        if (!claims.isEmpty() && !restore.findings().isEmpty()) {
+            throw new IOException(String.join("; ", restore.findings()));
+        }
+        Predicate<StreamRecord> isStored = restore.isStored();
+        for (Restore.BackedUpStream stream : chosen) {
             StreamObjects names = StreamObjects.of(stream.record().id());
             List<Stored> objects = new ArrayList<>();
             // The folder of the stream's records, and that of its pruning markers. In each, the last name counts.
@@ -68,7 +77,8 @@ public record TierContents(List<Stored> claims, List<StoredStream> streams) {
             streams.add(new StoredStream(
                     stream.record(),
                     objects,
-                    segments.isEmpty() ? null : segments.last().object()));
+                    segments.isEmpty() ? null : segments.last().object(),
+                    isStored.test(stream.record())));
         }
         return new TierContents(claims, streams);
     }

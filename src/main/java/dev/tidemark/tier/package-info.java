@@ -22,7 +22,7 @@
  * whole batch, because it costs as much as an upload. A format's marker is stored before any object in that format. A
  * deleted stream's tombstone stays until its copy is gone, so that a restart finishes the deletion.
  *
- * <p><b>No manifest.</b> A segment's name has its range of ids and its owner's epoch. So a returning server overwrites
+ * <p><b>Names say what a store has.</b> The {@code ContentList} only says what it should have. A segment's name has its range of ids and its owner's epoch. So a returning server overwrites
  * nothing, and stores need no conditional writes. Listings are fetched whole and sorted here, because some stores
  * ignore {@code start-after} or don't sort.
  *

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.data.Disk;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
@@ -22,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +60,9 @@ class ErasedInBackupsIT {
             List<ObjectStore.Stored> checkpoints = store.list("s/!1fcollect!2fall/");
             for (ObjectStore.Stored object : hasCheckpoints ? List.<ObjectStore.Stored>of() : checkpoints) {
                 store.delete(object.name());
+            }
+            if (!hasCheckpoints) {
+                removeList(Path.of(backup));
             }
             Command.run(List.of("verify", "--backup", backup)).succeeded();
             Command.run(List.of(
@@ -134,6 +139,17 @@ class ErasedInBackupsIT {
                 .succeeded();
         try (ServerProcess server = ServerProcess.start(dir.resolve("second"))) {
             assertTrue(server.api().lines(Api.stream("s") + "/events").get(0).getBoolean("erased"));
+        }
+    }
+
+    /** Older versions write no list of the content, and have other names for records. */
+    private static void removeList(Path backup) throws IOException {
+        Disk.deleteTree(backup.resolve("contents"));
+        try (Stream<Path> all = Files.walk(backup)) {
+            for (Path record : all.filter(file -> StreamObjects.isListedRecord(file.toString()))
+                    .toList()) {
+                Files.move(record, Path.of(record.toString().replace(".listed.json", ".json")));
+            }
         }
     }
 

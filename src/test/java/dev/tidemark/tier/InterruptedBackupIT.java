@@ -25,7 +25,7 @@ class InterruptedBackupIT {
     Path dir;
 
     /** Verifies and restores in both ways, and gives the warnings. */
-    private List<String> warnings(String backup, String round) throws IOException {
+    private List<String> warnings(String backup, String round, int exit) throws IOException {
         Path config = Files.writeString(dir.resolve("node.yaml"), """
                 cluster: {name: restored, shards: 2, secret: 0123456789abcdef0123456789abcdef}
                 redis: {url: 'redis://127.0.0.1:%d'}
@@ -37,7 +37,9 @@ class InterruptedBackupIT {
                         List.of("verify", "--backup", backup),
                         List.of("restore", backup, "--data", dir.resolve(round).toString()),
                         List.of("cluster", "restore", backup, "--config", config.toString()))
-                .flatMap(words -> Command.run(words).succeeded().err().lines())
+                .map(Command::run)
+                .peek(command -> assertEquals(exit, command.exit(), command::err))
+                .flatMap(command -> command.err().lines())
                 .filter(line -> line.contains("interrupted"))
                 .map(line -> line.substring(line.indexOf(';')))
                 .toList();
@@ -56,9 +58,9 @@ class InterruptedBackupIT {
                     3,
                     Command.against("http://127.0.0.1:" + proxy.port(), "backup", backup)
                             .exit());
-            assertEquals(Collections.nCopies(3, "; missing streams: orders"), warnings(backup, "first"));
+            assertEquals(Collections.nCopies(3, "; missing streams: orders"), warnings(backup, "first", 1));
             Command.against(server.url(), "backup", backup).succeeded();
-            assertEquals(List.of(), warnings(backup, "second"));
+            assertEquals(List.of(), warnings(backup, "second", 0));
         }
     }
 

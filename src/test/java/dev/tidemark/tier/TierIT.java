@@ -517,7 +517,7 @@ class TierIT {
         clock.advanceMs(600_000);
         beat(tier);
         assertEquals(
-                List.of("owner", "s", "s"),
+                List.of("contents", "owner", "s", "s"),
                 objects().stream().map(name -> name.split("/")[0]).toList());
         sources.clear();
         beat(tier);

@@ -40,7 +40,10 @@ class TierRequestsIT {
                 scene.foldAll();
                 var unused = store.takeRequests();
                 scene.upload();
-                assertEquals(Map.of("PUT", 10, "LIST", 2), store.takeRequests(), "one look before, and one after");
+                assertEquals(
+                        Map.of("PUT", 11, "LIST", 2, "DELETE", 1),
+                        store.takeRequests(),
+                        "one look before, one after, and a new list of the content");
                 assertTrue(streams.stream().allMatch(scene::isCopied));
             }
 
@@ -50,7 +53,7 @@ class TierRequestsIT {
                 return false;
             };
             new Restore(store, restored -> {}, scene.clock, progress::add).run(dir.resolve("new"));
-            assertEquals(Map.of("GET", 20, "LIST", 2), store.takeRequests());
+            assertEquals(Map.of("GET", 21, "LIST", 4), store.takeRequests());
             assertTrue(progress.toString().contains(" of 10 streams are restored"), progress::toString);
         }
     }
@@ -71,7 +74,10 @@ class TierRequestsIT {
             var unused = store.takeRequests();
             scene.clock.advanceMs(1_000);
             scene.tier.upload.runRound(false);
-            assertEquals(Map.of("PUT", 1, "LIST", 1), store.takeRequests());
+            assertEquals(
+                    Map.of("PUT", 2, "LIST", 1, "DELETE", 1),
+                    store.takeRequests(),
+                    "a segment, and a new list of the content");
         }
     }
 

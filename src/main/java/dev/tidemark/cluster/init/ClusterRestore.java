@@ -1,5 +1,6 @@
 package dev.tidemark.cluster.init;
 
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.cluster.init.ClusterInit.Options;
 import dev.tidemark.cluster.init.ClusterInit.Outcome;
@@ -12,6 +13,7 @@ import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ObjectStore.Stored;
+import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierContents;
 import dev.tidemark.tier.backup.BackupCheck;
 import dev.tidemark.tier.backup.UnfinishedRunFile;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -38,11 +41,17 @@ public final class ClusterRestore {
      */
     private static final String CLAIM = "owner/0000000001_restore";
 
+    /** The number of a record that sorts after all of a backup's. */
+    private static final long LAST_RECORD = 9_999_999_999L;
+
     private final ObjectStore backup;
     private final ObjectStore target;
     private final Options options;
     private final Consumer<String> progress;
     private final TierMirror mirror;
+
+    /** The records that the target gets besides the backup's own, by their names there. */
+    private final Map<String, StreamRecord> corrected = new TreeMap<>();
 
     /**
      * Prepares a run.
@@ -68,9 +77,10 @@ public final class ClusterRestore {
                 .toList();
         DeletedNames.in(backup).ifPresent(progress);
         checkSource(contents, records);
-        UnfinishedRunFile.warning(backup).ifPresent(progress);
+        Optional<UnfinishedRunFile.Unfinished> unfinished = UnfinishedRunFile.read(backup);
+        unfinished.ifPresent(streams -> progress.accept(streams.warning()));
         mirror.warnOfCollections(records.stream());
-        checkDamage();
+        checkDamage(unfinished.filter(streams -> !streams.missing().isEmpty()).isPresent());
 
         // A backup has no claim (""), and no server that must have stayed stopped (trustsStop = true).
         InitMarker marker = new InitMarker(
@@ -87,6 +97,9 @@ public final class ClusterRestore {
             throw new IOException("objects have left the backup during this run");
         }
         mirror.checkCopy(wanted);
+        for (Map.Entry<String, StreamRecord> record : corrected.entrySet()) {
+            target.putText(record.getKey(), RecordText.file(record.getValue()), mirror.file());
+        }
         for (int shard = 0; shard < options.shards(); shard++) {
             target.putText(TierMirror.folder(shard) + CLAIM, "{}\n", mirror.file());
         }
@@ -116,7 +129,7 @@ public final class ClusterRestore {
                         + ", but each member of a spread stream needs a shard of its own: ");
     }
 
-    private void checkDamage() throws IOException {
+    private void checkDamage(boolean lacksStreams) throws IOException {
         BackupCheck check = new BackupCheck(backup);
         List<String> damage = new ArrayList<>(check.unrecorded());
         int unused = check.run(
@@ -124,8 +137,9 @@ public final class ClusterRestore {
                 checked -> checked.damage()
                         .forEach(what -> damage.add(checked.stream().name() + ": " + what)));
         damage.forEach(progress);
-        if (!damage.isEmpty() && !options.acceptsLoss()) {
-            throw new Refused("the backup is damaged, and nothing was copied; use another one, or add --accept-loss");
+        if ((lacksStreams || !damage.isEmpty()) && !options.acceptsLoss()) {
+            throw new Refused(
+                    "the backup is damaged or incomplete, and nothing was copied; use another one, or add --accept-loss");
         }
     }
 
@@ -165,6 +179,11 @@ public final class ClusterRestore {
     /** @param folder the part of the backup that has the stream's objects */
     private void add(TierContents.StoredStream stream, int member, String folder, Map<String, Stored> wanted) {
         String shard = TierMirror.folder(Spread.shardOf(stream.record().id().name(), member, options.shards()));
+        if (!stream.isRecordStored()) {
+            corrected.put(
+                    shard + StreamObjects.of(stream.record().id()).record(StreamObjects.EPOCH, LAST_RECORD),
+                    stream.record());
+        }
         stream.objects()
                 .forEach(object ->
                         wanted.put(shard + object.name(), new Stored(folder + object.name(), object.bytes())));

@@ -2,10 +2,12 @@ package dev.tidemark.event.id;
 
 import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.Limits;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.text.Normalizer;
 import java.util.Comparator;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A legal stream name: 1 to 200 bytes of UTF-8 in Unicode NFC, no control characters, not {@code .} or {@code ..};
@@ -161,6 +163,16 @@ public record StreamName(String value) implements Comparable<StreamName> {
             return name.toString();
         }
         return name.substring(0, DISK_NAME_KEPT) + "~" + HEX.formatHex(BodyHash.sha256(bytes));
+    }
+
+    /** The name with this {@link #diskName}; null if there is none, or if the folder's name was cut. */
+    public static @Nullable StreamName ofDiskName(String folder) {
+        try {
+            StreamName name = new StreamName(URLDecoder.decode(folder, StandardCharsets.UTF_8));
+            return name.diskName().equals(folder) ? name : null;
+        } catch (IllegalArgumentException | Problem notOurs) {
+            return null;
+        }
     }
 
     /**

@@ -147,7 +147,8 @@ public final class LocalState implements ShardState {
                                         data,
                                         live.result(),
                                         records,
-                                        unlessSpread(folders.comparedWith(others)),
+                                        unlessSpread(
+                                                folders.comparedWith(others).withUnreadable()),
                                         archive,
                                         null,
                                         Evidence.Claims.NONE,

@@ -351,20 +351,24 @@ public final class TakeOver {
         return underWay == null ? 0 : underWay.steps();
     }
 
+    private Restore ofTier() {
+        Restore same = Objects.requireNonNullElseGet(
+                restore, () -> TierStart.restore(url(), machine.store(url()), machine.clock()));
+        restore = same;
+        return same;
+    }
+
     /**
      * Restores the tier's streams to the data directory. A second call writes only those that have changed.
      *
      * @param present maps a record in the tier, which may be outdated, to the stream's current one
      */
     private void copy(DataDirectory data, TierOwner owner, UnaryOperator<StreamRecord> present) throws IOException {
-        Restore same = Objects.requireNonNullElseGet(
-                restore, () -> TierStart.restore(url(), machine.store(url()), machine.clock()));
-        restore = same;
-        var unused = same.run(
-                data.archive(),
-                owner,
-                present,
-                record -> TierStart.neededMs(record, options.streams().defaults()));
+        var unused = ofTier().run(
+                        data.archive(),
+                        owner,
+                        present,
+                        record -> TierStart.neededMs(record, options.streams().defaults()));
     }
 
     private StoreUrl url() {
@@ -658,7 +662,10 @@ public final class TakeOver {
         private Future<ShardRecords> copyWhole(StaleListing stale) {
             ShardRecords records = new ShardRecords(known.result());
             return TierStart.onWorker(vertx, () -> {
+                        ofTier().addSpareRecords(known.result().values());
                         copy(data, owner.result(), records::present);
+                        ofTier().findings().forEach(what -> LOG.error("{}: {}", url(), what));
+                        ofTier().reserveUnusable(data.archive(), true);
                         // Check whether the previous owner's marker of a clean stop matches what was restored.
                         mark = owner.result().newestMark(Objects.requireNonNull(restore)::hasAllOf);
                         return mark != null;
@@ -694,7 +701,8 @@ public final class TakeOver {
                 OpenedState.Young rest = addRest(data, records);
                 young = rest;
                 folders = new FolderReconciler(rest.queue())
-                        .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()));
+                        .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()))
+                        .withUnreadable();
                 return mark != null;
             });
         }

@@ -1,36 +1,28 @@
 package dev.tidemark.tier.backup;
 
-import dev.tidemark.archive.ArchivePage;
-import dev.tidemark.archive.CopiedGaps;
-import dev.tidemark.archive.CopiedPages;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredFormat;
-import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
+import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.DeletedNames;
-import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.MemberStore;
 import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
-import dev.tidemark.tier.segment.Segment;
-import dev.tidemark.tier.segment.SegmentBlocks;
-import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
-import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -39,7 +31,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #open} lists the store, to learn how far it has each stream.
  *   <li>{@link #markMissingAsDeleted} stores tombstones for the streams that the server doesn't have any more.
  *   <li>For each stream, {@link #add} stores the segments after {@link #through}, and {@link #record} the record.
+ *   <li>{@link #repair} fetches ranges again that an earlier run had, or should have had.
+ *   <li>{@link #storeList} lists what the backup should hold now.
  *   <li>{@link #holes} and {@link #warnings} report what the backup lacks.
  * </ol>
  *
@@ -60,8 +53,8 @@ import org.jspecify.annotations.Nullable;
  * the position up to which the backup has all members.
  *
  * <p>A backup can lack events in two ways. A <i>hole</i> is a range that the server had pruned before a run could copy
- * it; the run then counts as failed. A <i>gap</i> is a range that was lost or damaged on the server too, and only
- * causes a warning.
+ * it; the run then counts as failed. A <i>gap</i> is a range that was lost or damaged on the server too, and causes
+ * a warning. If its cause is a damaged file, the first run that meets it fails too.
  *
  * <p>Stored objects are never changed, so an interrupted backup is valid as far as it got. Only one process may write
  * to a backup at a time. Calls block; one thread.
@@ -70,7 +63,7 @@ public final class Backup {
     private final ObjectStore store;
 
     /** The state of each generation of a stream or journal, by its folder in the store. */
-    private final Map<String, Known> streams = new TreeMap<>();
+    private final Map<String, BackupFolder> streams = new TreeMap<>();
 
     /** Messages about the holes that this run has found, including those in members. */
     private final Set<String> holes = new LinkedHashSet<>();
@@ -95,23 +88,20 @@ public final class Backup {
      */
     private boolean isMarked;
 
-    /** The state of one stream in the backup. */
-    private static final class Known {
-        /** The newest record; null if there is none. */
-        private ObjectStore.@Nullable Stored record;
+    /** The streams in which this run has met damage on the server that is new to the backup, including members. */
+    private final Set<StreamName> withDamage;
 
-        /** Number of stored records, which is also the number in the name of the next one. */
-        private long records;
+    /** The list that the store has. */
+    private ContentList list = ContentList.NONE;
 
-        /** The last event in the stored segments. */
-        private Position through = Position.ZERO;
+    /** True once {@link #beginList} was called. */
+    private boolean keepsList;
 
-        /** The erasure horizon in the record that this run has fetched. */
-        private Position erased = Position.ZERO;
-    }
+    private final List<String> forgotten = new ArrayList<>();
 
-    private Backup(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps) {
+    private Backup(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps, Set<StreamName> withDamage) {
         this.withGaps = withGaps;
+        this.withDamage = withDamage;
         this.onHole = onHole;
         this.store = store;
     }
@@ -127,27 +117,66 @@ public final class Backup {
      * @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it
      */
     static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
-        return open(store, onHole, new TreeSet<>());
+        return open(store, onHole, new TreeSet<>(), new TreeSet<>());
     }
 
-    private static Backup open(ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps)
+    private static Backup open(
+            ObjectStore store, Consumer<String> onHole, Set<StreamName> withGaps, Set<StreamName> withDamage)
             throws IOException {
-        Backup backup = new Backup(store, onHole, withGaps);
+        Backup backup = new Backup(store, onHole, withGaps, withDamage);
         for (ObjectStore.Stored object : FormatMark.checked(store.list(StreamObjects.ROOT))) {
             StreamObjects owner = StreamObjects.owning(object.name());
-            StreamObjects.Range range = StreamObjects.Range.of(object.name());
-            if (owner == null) {
-                continue;
-            }
-            Known known = backup.streams.computeIfAbsent(owner.folder(), folder -> new Known());
-            if (range != null) {
-                known.through = Position.max(known.through, range.through());
-            } else if (StreamObjects.isRecord(object.name())) {
-                known.record = object;
-                known.records++;
+            if (owner != null) {
+                backup.known(owner).add(object);
             }
         }
+        backup.list = ContentList.read(store);
+        backup.list
+                .entries()
+                .forEach((folder, entry) ->
+                        backup.known(new StreamObjects(folder)).expect(entry));
         return backup;
+    }
+
+    /** Makes this run keep the backup's {@link ContentList}. The run must end with {@link #storeList}. */
+    void beginList() {
+        keepsList = true;
+    }
+
+    /** Stores the list of all that the backup should hold now, unless it is unchanged, and so for each member's folder. */
+    void storeList() throws IOException {
+        for (Backup member : members.values()) {
+            member.storeList();
+        }
+        Map<String, ContentList.Entry> entries = new TreeMap<>();
+        for (BackupFolder folder : streams.values()) {
+            ContentList.Entry entry = folder.entry(store);
+            if (!entry.record().isEmpty()) {
+                entries.put(entry.folder(), entry);
+            }
+        }
+        if (list.isDamaged() || !entries.equals(list.entries())) {
+            storeList(entries);
+        }
+    }
+
+    private void storeList(Map<String, ContentList.Entry> entries) throws IOException {
+        String name = ContentList.name(StreamObjects.EPOCH, StreamObjects.numberOf(list.object()) + 1);
+        Path file = Files.createTempFile("tidemark", ".txt");
+        try {
+            try (Writer out = Files.newBufferedWriter(file)) {
+                ContentList.write(entries.values(), out);
+            }
+            store.put(name, file);
+        } finally {
+            Files.deleteIfExists(file);
+        }
+        list = new ContentList(name, entries, false);
+        for (ObjectStore.Stored older : store.list(ContentList.ROOT)) {
+            if (!older.name().equals(name)) {
+                store.delete(older.name());
+            }
+        }
     }
 
     /**
@@ -161,10 +190,14 @@ public final class Backup {
         Set<String> gone = new HashSet<>(streams.keySet());
         there.forEach(stream -> gone.remove(StreamObjects.of(stream).folder()));
         List<StreamRecord> records = new ArrayList<>();
-        for (String folder : gone) {
-            ObjectStore.Stored record = known(new StreamObjects(folder)).record;
+        for (String name : gone) {
+            BackupFolder folder = known(new StreamObjects(name));
+            StreamRecord record = folder.readRecord(store);
             if (record != null) {
-                records.add(RecordText.parse(StreamObjects.text(store, record)));
+                records.add(record);
+            } else if (folder.record != null) {
+                report(folder.record.name() + " is damaged, and the server doesn't have that stream any more."
+                        + " Remove " + name + " if nobody needs its events");
             }
         }
         // If the server has none of the backup's streams, this is probably the wrong backup, and marking them all as
@@ -177,8 +210,10 @@ public final class Backup {
                                 || record.settings().containsKey(Setting.EXPIRE_AT))
                         .count();
         if (count > 0 && gone.size() == streams.size()) {
-            throw new IOException("the server has none of the " + count
-                    + " streams in this backup: it is the backup of another server, or this one has lost its data");
+            throw new IOException(
+                    "the server has none of the " + count
+                            + " streams in this backup: it is the backup of another server, or this one has lost its data."
+                            + " If they were all deleted on purpose, keep this backup for their events, and back up to a new place");
         }
         Set<StreamName> names = there.stream().map(StreamId::name).collect(Collectors.toSet());
         for (StreamRecord record : records) {
@@ -211,15 +246,28 @@ public final class Backup {
     }
 
     private void storeTombstone(StreamRecord record) throws IOException {
+        BackupFolder folder = known(StreamObjects.of(record.id()));
+        if (folder.hasVanished()) {
+            // Nothing can bring the folder back, and an operator may have removed it on purpose.
+            streams.remove(folder.names.folder());
+            forgotten.add(folder.names.folder());
+            return;
+        }
+        // Replace a damaged or missing record with its copy from the list.
+        if (!folder.text.equals(folder.storedText(store))) {
+            put(
+                    folder,
+                    Collections.max(List.of(folder.listed.record(), folder.record == null ? "" : folder.record.name())),
+                    folder.text);
+        }
         if (!record.deleted()) {
-            StreamObjects objects = StreamObjects.of(record.id());
-            add(known(objects), objects, RecordText.file(record.tombstone()));
+            add(folder, RecordText.file(record.tombstone()));
             markedDeleted.add(record);
         }
     }
 
-    private Known known(StreamObjects objects) {
-        return streams.computeIfAbsent(objects.folder(), folder -> new Known());
+    private BackupFolder known(StreamObjects objects) {
+        return streams.computeIfAbsent(objects.folder(), BackupFolder::new);
     }
 
     /** The stream that a record belongs to. */
@@ -238,12 +286,14 @@ public final class Backup {
             // restores.
             throw new IOException(stream.name() + " is just being deleted");
         }
-        Known known = known(StreamObjects.of(stream));
-        known.erased = parsed.erasure().through();
-        if (known.record == null || !StreamObjects.text(store, known.record).equals(record)) {
-            add(known, StreamObjects.of(stream), record);
+        BackupFolder known = known(StreamObjects.of(stream));
+        // A restore brings back the events that only archive_max_age has erased.
+        known.erased = parsed.erasure().aged().byEventAge();
+        known.text = known.storedText(store).equals(record) ? record : "";
+        if (known.text.isEmpty()) {
+            add(known, record);
             // The record lists a loss beyond the backup's end, so this run brings a new gap.
-            if (parsed.losses().stream().anyMatch(loss -> loss.through().isAfter(known.through))) {
+            if (parsed.losses().stream().anyMatch(loss -> loss.through().isAfter(known.through()))) {
                 withGaps.add(stream.name());
             }
         }
@@ -255,7 +305,12 @@ public final class Backup {
     public Backup member(int index) throws IOException {
         Backup member = members.get(index);
         if (member == null) {
-            member = open(new MemberStore(store, index), hole -> report("member " + index + " of " + hole), withGaps);
+            member = open(
+                    new MemberStore(store, index),
+                    hole -> report("member " + index + " of " + hole),
+                    withGaps,
+                    withDamage);
+            member.keepsList = keepsList;
             members.put(index, member);
         }
         return member;
@@ -279,9 +334,9 @@ public final class Backup {
      * marked as deleted, because a restore would otherwise report damage.
      */
     void spreadIsGone(StreamId stream) throws IOException {
-        ObjectStore.Stored record = known(StreamObjects.of(stream)).record;
+        StreamRecord record = known(StreamObjects.of(stream)).readRecord(store);
         if (record != null && BackupCut.newest(store, stream) == null) {
-            storeTombstone(RecordText.parse(StreamObjects.text(store, record)));
+            storeTombstone(record);
         }
     }
 
@@ -291,29 +346,38 @@ public final class Backup {
     public void cut(StreamId stream, BackupCut cut) throws IOException {
         BackupCut before = BackupCut.newest(store, stream);
         if (before == null || !before.through().isAfter(cut.through())) {
-            cut.store(store, stream);
+            BackupFolder known = known(StreamObjects.of(stream));
+            known.cut = cut.store(store, stream, known.listed.cut());
         }
     }
 
-    /** Stores a stream's next record, after the marker of the stored format that the record needs. */
-    private void add(Known known, StreamObjects objects, String record) throws IOException {
-        String name = objects.record(StreamObjects.EPOCH, known.records);
+    private void add(BackupFolder known, String record) throws IOException {
+        // The name of such a record says that the backup has a list.
+        if (keepsList && list.object().isEmpty()) {
+            storeList(Map.of());
+        }
+        long n = known.nextRecord();
+        put(known, keepsList ? known.names.listedRecord(n) : known.names.record(StreamObjects.EPOCH, n), record);
+    }
+
+    /** Stores a record, after the marker of the stored format that it needs. */
+    private void put(BackupFolder known, String name, String record) throws IOException {
         Path file = Files.createTempFile("tidemark", ".json");
         try {
             FormatMark.admit(store, FormatMark.neededFor(record), file);
             Files.writeString(file, record);
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));
+            known.text = record;
         } finally {
             // If the format marker couldn't be stored, that attempt has removed the file already.
             Files.deleteIfExists(file);
         }
-        known.records++;
     }
 
     /** The last event of a stream that the backup has; {@link Position#ZERO} if there is none. */
     public Position through(StreamId stream) {
-        return known(StreamObjects.of(stream)).through;
+        return known(StreamObjects.of(stream)).through();
     }
 
     /**
@@ -334,34 +398,118 @@ public final class Backup {
 
     /** Like {@link #add(StreamId, InputStream)}, and runs a step after the checks and before the segment is stored. */
     public long add(StreamId stream, InputStream segment, Step beforeStoring) throws IOException {
-        Path file = Files.createTempFile("tidemark", ".seg");
-        try {
-            long bytes = Files.copy(segment, file, StandardCopyOption.REPLACE_EXISTING);
-            if (bytes > 0) {
-                Known known = known(StreamObjects.of(stream));
-                CopiedGaps gaps = new CopiedGaps();
-                Segment checked = checked(file, bytes, gaps);
-                Position through = checked.through();
-                if (!through.isAfter(known.through)) {
-                    throw new IOException("the segment ends at " + through + ", and the backup at " + known.through);
+        try (ReceivedSegment received = new ReceivedSegment()) {
+            received.receive(segment);
+            if (received.bytes > 0) {
+                BackupFolder known = known(StreamObjects.of(stream));
+                Position end = known.through();
+                if (!received.through.isAfter(end)) {
+                    throw new IOException("the segment ends at " + received.through + ", and the backup at " + end);
                 }
-                checkContinues(stream, checked, file);
+                // A segment usually begins at the backup's end. But one from the server's tier may begin earlier, and
+                // must then have the backup's last event.
+                if (received.start != null
+                        && received.start.isBefore(end)
+                        && !received.accountsFor(end, stream.generation())) {
+                    throw divergedHistory(stream);
+                }
                 beforeStoring.run();
-                reportHole(stream, known, checked);
                 // Warn only of a gap that is new to the backup, and that isn't just the erased history.
-                if (gaps.through().isAfter(Position.max(known.through, known.erased))) {
+                if (received.gaps.through().isAfter(Position.max(end, known.erased))) {
                     withGaps.add(stream.name());
                 }
-                store.put(
-                        StreamObjects.of(stream)
-                                .segment(new StreamObjects.Range(known.through, through, StreamObjects.EPOCH)),
-                        file);
-                known.through = through;
+                if (received.gaps.damagedThrough().isAfter(Position.max(Position.max(end, known.end), known.erased))) {
+                    withDamage.add(stream.name());
+                }
+                store(stream, known, end, received);
             }
-            return bytes;
-        } finally {
-            Files.delete(file);
+            return received.bytes;
         }
+    }
+
+    /** Stores a segment as the one that follows a position, after the marker of the format that it needs. */
+    private void store(StreamId stream, BackupFolder known, Position after, ReceivedSegment received)
+            throws IOException {
+        if (received.hasBlocks && !isMarked) {
+            Path scratch = Files.createTempFile("tidemark", ".json");
+            try {
+                // The marker belongs at the top of the backup, also if this is a member's folder.
+                FormatMark.admit(
+                        store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
+                isMarked = true;
+            } finally {
+                Files.deleteIfExists(scratch);
+            }
+        }
+        reportHole(stream, known, after, received);
+        StreamObjects.Range range = new StreamObjects.Range(after, received.through, StreamObjects.EPOCH);
+        ObjectStore.Stored object = new ObjectStore.Stored(known.names.segment(range), received.bytes);
+        store.put(object.name(), received.file);
+        boolean hasHole = !after.equals(Position.ZERO)
+                && !stream.name().isJournal()
+                && received.beginsAfter(Position.max(after, known.erased));
+        known.stored(
+                new SegmentChain.Part(object, range),
+                hasHole || received.gaps.damagedThrough().isAfter(Position.max(after, known.erased)));
+    }
+
+    // ---- repairs
+
+    /** Fetches the segment with a stream's next events. */
+    interface Fetch {
+        InputStream after(Position position) throws IOException;
+    }
+
+    /** Finds the segments of a stream that were cut short. Call this before {@link #through}. */
+    void check(StreamId stream) throws IOException {
+        known(StreamObjects.of(stream)).checkSizes(store);
+    }
+
+    /**
+     * Fetches the ranges again that the backup lacks: those of missing or cut segments, and those that the server
+     * couldn't read in an earlier run. A new segment is stored only if it has all events that the backup has in its
+     * range, because it may take their place. Call this after {@link #record}.
+     *
+     * @return number of bytes that were stored
+     */
+    long repair(StreamId stream, Fetch fetch, Step beforeStoring) throws IOException {
+        BackupFolder known = known(StreamObjects.of(stream));
+        long bytes = 0;
+        Position at = Position.ZERO;
+        for (StreamObjects.Range lacking : known.lacking()) {
+            boolean hasGained = false;
+            for (at = Position.max(at, lacking.after()); at.isBefore(lacking.through()); ) {
+                try (ReceivedSegment received = new ReceivedSegment()) {
+                    try (InputStream response = fetch.after(at)) {
+                        received.receive(response);
+                    }
+                    if (!received.through.isAfter(at)) {
+                        break;
+                    }
+                    // A journal that begins later begins with a snapshot, and so needs no earlier event.
+                    long gain = stream.name().isJournal()
+                                    && received.beginsAfter(at)
+                                    && !received.through.isBefore(known.through())
+                            ? 1
+                            : received.gain(known.chain(), store, stream.generation(), Position.max(at, known.erased));
+                    hasGained |= gain > 0;
+                    if (gain < 0 || !(hasGained || received.through.isBefore(lacking.through()))) {
+                        break;
+                    }
+                    beforeStoring.run();
+                    store(stream, known, at, received);
+                    bytes += received.bytes;
+                    at = received.through;
+                }
+            }
+        }
+        known.deleteReplaced(store);
+        for (StreamObjects.Range hole : known.holes()) {
+            report(stream.name() + " isn't complete: " + known.names.segment(hole)
+                    + " or others of that range are missing or damaged, and the server can't replace them."
+                    + " Keep this backup, and begin a new one");
+        }
+        return bytes;
     }
 
     /**
@@ -380,36 +528,15 @@ public final class Backup {
      * the events in between are missing. The stream then gets a warning of a gap, unless those events are erased.
      */
     void endsAt(StreamId stream, Position watermark) {
-        Known known = known(StreamObjects.of(stream));
-        if (watermark.isAfter(Position.max(known.through, known.erased))) {
+        BackupFolder known = known(StreamObjects.of(stream));
+        boolean isShort = watermark.isAfter(Position.max(known.through(), known.erased));
+        if (isShort) {
             withGaps.add(stream.name());
+            if (watermark.isAfter(known.end)) {
+                withDamage.add(stream.name());
+            }
         }
-    }
-
-    /**
-     * Checks that the server's history hasn't diverged from the backup's. A segment usually begins at the backup's end,
-     * and needs no check. But the server sends a segment from its tier as it is stored, so that one may begin earlier.
-     * It must then contain the backup's last event, or have damage at that position.
-     */
-    private void checkContinues(StreamId stream, Segment next, Path file) throws IOException {
-        Position end = through(stream);
-        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
-        // Nothing to check if the segment's start is unreadable, or if the segment doesn't overlap the backup.
-        if (start == null || !start.after().isBefore(end)) {
-            return;
-        }
-        // Treat the downloaded file as a store with one segment, and look up the backup's last event in it. The cache
-        // has no room (0), and -1 allows events of any stripe.
-        SegmentChain.Part only = new SegmentChain.Part(
-                new ObjectStore.Stored(next.name(), Files.size(file)),
-                new StreamObjects.Range(start.after(), next.through(), StreamObjects.EPOCH));
-        SegmentBlocks blocks = new SegmentBlocks(
-                SegmentChain.EMPTY.with(only), new SegmentCache(new DirectoryStore(Disk.directoryOf(file)), 0));
-        ArchivePage there = new CopiedPages(blocks, stream.generation(), -1, next.through())
-                .read(end.previous(), end, 1, Integer.MAX_VALUE, null);
-        if (there.events().count() == 0 && there.gaps().stream().noneMatch(gap -> gap.reason() == Gap.Reason.DAMAGED)) {
-            throw divergedHistory(stream);
-        }
+        known.end = isShort ? watermark : Position.ZERO;
     }
 
     private IOException divergedHistory(StreamId stream) {
@@ -418,48 +545,29 @@ public final class Backup {
                 + ", as after a start from an older copy. Keep this backup for its events, and back up to a new place");
     }
 
-    /** Reads a segment from its first byte to its last, and marks the backup with the format that the segment needs. */
-    private Segment checked(Path file, long bytes, CopiedGaps gaps) throws IOException {
-        String name = String.valueOf(file.getFileName());
-        Segment segment = Segment.open(new DirectoryStore(Disk.directoryOf(file)), new ObjectStore.Stored(name, bytes));
-        AtomicBoolean hasBlocks = new AtomicBoolean();
-        segment.each(0, excerpts -> {
-            // Look for compressed blocks of events, until one is found or the backup has their format marker.
-            hasBlocks.compareAndSet(false, !isMarked && CopiedPages.hasBlocks(excerpts));
-            gaps.take(excerpts);
-        });
-        if (hasBlocks.get()) {
-            Path scratch = Files.createTempFile("tidemark", ".json");
-            try {
-                // The marker belongs at the top of the backup, also if this is a member's folder.
-                FormatMark.admit(
-                        store instanceof MemberStore part ? part.backup() : store, StoredFormat.BLOCKS, scratch);
-                isMarked = true;
-            } finally {
-                Files.deleteIfExists(scratch);
-            }
-        }
-        return segment;
-    }
-
     /**
      * Reports a hole if a segment begins after the backup's end, with two exceptions. Erased events are no loss. And a
      * journal is pruned only up to a snapshot, which has the whole state, so its older events aren't needed. The backup
      * then gets a pruning marker, which makes a restore skip the journal's earlier segments.
      */
-    private void reportHole(StreamId stream, Known known, Segment next) throws IOException {
-        Position end = known.through;
-        CopiedPages.Start start = CopiedPages.start(SegmentCodec.readBlock(next.packed(0, 1)));
-        // No hole if the start is unreadable, if this is the stream's first segment, or if the segment adjoins.
-        if (start == null || end.equals(Position.ZERO) || !start.after().isAfter(end)) {
+    private void reportHole(StreamId stream, BackupFolder known, Position end, ReceivedSegment next)
+            throws IOException {
+        Position start = next.start;
+        // No hole if the start is unreadable, if the segment adjoins, or if the backup has never had earlier events.
+        if (start == null
+                || !start.isAfter(end)
+                || (end.equals(Position.ZERO) && known.listed.segment().isEmpty())) {
             return;
         }
-        if (stream.name().isJournal()) {
-            store.putText(StreamObjects.of(stream).pruned(end), "{}\n", Files.createTempFile("tidemark", ".json"));
-        } else if (start.after().isAfter(known.erased)) {
-            report(stream.name() + " isn't complete: the server no longer has the events between "
-                    + Restore.shown(stream, Position.max(end, known.erased)) + " and "
-                    + Restore.shown(stream, start.after()));
+        if (!stream.name().isJournal()) {
+            if (start.isAfter(known.erased)) {
+                report(stream.name() + " isn't complete: the server no longer has the events between "
+                        + Restore.shown(stream, Position.max(end, known.erased)) + " and "
+                        + Restore.shown(stream, start));
+            }
+        } else if (!end.equals(Position.ZERO)) {
+            store.putText(known.names.pruned(end), "{}\n", Files.createTempFile("tidemark", ".json"));
+            known.pruned = Position.max(known.pruned, end);
         }
     }
 
@@ -474,6 +582,11 @@ public final class Backup {
         return List.copyOf(holes);
     }
 
+    /** Number of streams in which this run has met damage on the server that earlier runs haven't. */
+    int damaged() {
+        return withDamage.size();
+    }
+
     /** Warnings for the operator about this run: deleted streams, and streams with gaps. They don't fail the run. */
     List<String> warnings() {
         List<String> warnings = new ArrayList<>();
@@ -481,6 +594,11 @@ public final class Backup {
                 .ifPresent(names -> warnings.add(
                         "streams that were deleted since the last backup, and that a restore leaves out without --with-deleted: "
                                 + names));
+        NameList vanished = new NameList();
+        forgotten.forEach(vanished::add);
+        if (!vanished.isEmpty()) {
+            warnings.add("folders of deleted streams that the backup doesn't have any more: " + vanished);
+        }
         NameList names = new NameList();
         withGaps.forEach(name -> names.add(name.toString()));
         if (!names.isEmpty()) {

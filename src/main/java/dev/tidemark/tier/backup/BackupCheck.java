@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Membership;
+import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
@@ -25,12 +26,10 @@ import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +44,9 @@ public final class BackupCheck {
     private static final int PAGE_BYTES = 4 << 20;
 
     private final ObjectStore store;
+
+    /** The store's content; null until it is listed. */
+    private Inventory.@Nullable Contents contents;
 
     /**
      * The result of checking one stream.
@@ -81,8 +83,7 @@ public final class BackupCheck {
      * @throws IOException if the store can't be read
      */
     public int run(@Nullable String only, Consumer<Checked> report) throws IOException {
-        List<BackedUpStream> streams = new ArrayList<>(new Restore(store, restored -> {})
-                .streams(TierListing.of(store), UnaryOperator.identity(), record -> Long.MAX_VALUE));
+        List<BackedUpStream> streams = new ArrayList<>(contents().streams());
         if (only != null) {
             // A young stream has no folder of its own. Its events are in the shared queue.
             boolean mayBeYoung = streams.stream()
@@ -94,27 +95,86 @@ public final class BackupCheck {
         }
         streams.sort(Comparator.comparing(stream -> stream.record().id().name(), StreamName.BY_OWNER));
         for (BackedUpStream stream : streams) {
-            report.accept(
-                    BackupMembers.isWhole(stream.record())
-                            ? checkMembers(stream.record())
-                            : check(stream, Position.ZERO, Position.MAX));
+            report.accept(check(stream));
         }
         return Restore.withoutJournals(streams);
     }
 
-    /** A message for each folder that has segments but no record. Such segments are neither checked nor restored. */
-    public List<String> unrecorded() throws IOException {
-        Set<String> withSegments = new TreeSet<>();
-        Set<String> recorded = new HashSet<>();
-        for (ObjectStore.Stored object : TierListing.of(store).objects()) {
-            StreamObjects stream = StreamObjects.owning(object.name());
-            if (stream != null) {
-                (StreamObjects.isRecord(object.name()) ? recorded : withSegments).add(stream.folder());
+    private Inventory.Contents contents() throws IOException {
+        if (contents == null) {
+            contents = contentsOf(store, TierListing.of(store));
+        }
+        return contents;
+    }
+
+    private static Inventory.Contents contentsOf(ObjectStore store, TierListing listing) throws IOException {
+        return new Inventory(store, state -> {}).of(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE);
+    }
+
+    /**
+     * Checks the deleted streams of a backup with their journals, as {@code --with-deleted} would restore them. A tier
+     * keeps no deleted streams.
+     *
+     * @param only name of the streams to check; null for all
+     * @param findings gets the damage that keeps a stream from being checked
+     * @return number of these streams and journals
+     */
+    public int runDeleted(@Nullable String only, Consumer<Checked> report, Consumer<String> findings)
+            throws IOException {
+        if (!TierOwner.claims(store).isEmpty()) {
+            return 0;
+        }
+        List<StreamRecord> deleted = contents().newest().values().stream()
+                .filter(record -> record.deleted()
+                        && (only == null || record.id().name().owner().value().equals(only)))
+                .sorted(Comparator.comparing(
+                                (StreamRecord record) -> record.id().name(), StreamName.BY_OWNER)
+                        .thenComparingLong(StreamRecord::createdMs))
+                .toList();
+        List<String> known = unrecorded();
+        ContentList list = deleted.isEmpty() ? ContentList.NONE : ContentList.read(store);
+        for (StreamRecord record : deleted) {
+            TierListing listing = UndeletedView.listingOf(store, StreamObjects.of(record.id()), list);
+            Inventory.Contents revived = contentsOf(store, listing);
+            revived.findings().stream()
+                    .filter(what -> !known.contains(what))
+                    .forEach(findings);
+            for (BackedUpStream stream : revived.streams()) {
+                // A spread stream without a cut was deleted during its first backup.
+                if (!BackupMembers.isWhole(stream.record()) || BackupCut.newest(store, record.id()) != null) {
+                    report.accept(check(stream));
+                }
             }
         }
-        withSegments.removeAll(recorded);
-        return withSegments.stream()
-                .map(folder -> folder + " is left out, because its record in stream/ is missing")
+        return deleted.size();
+    }
+
+    private Checked check(BackedUpStream stream) throws IOException {
+        return BackupMembers.isWhole(stream.record())
+                ? checkMembers(stream)
+                : check(stream, Position.ZERO, Position.MAX);
+    }
+
+    /**
+     * Messages about the damage that belongs to no checked stream. Mostly these are folders without a usable record,
+     * which are neither checked nor restored.
+     */
+    public List<String> unrecorded() throws IOException {
+        return List.copyOf(contents().findings());
+    }
+
+    /** The same, without the messages about the folders of other streams than one; null for all. */
+    public List<String> unrecorded(@Nullable String only) throws IOException {
+        if (only == null) {
+            return unrecorded();
+        }
+        // Without a folder of its own, the stream may lie in the shared queue.
+        List<String> folders = Stream.of(new StreamName(only), new StreamName(only).journal(), StreamName.SHARED_QUEUE)
+                .map(StreamObjects::folderOf)
+                .toList();
+        return unrecorded().stream()
+                .filter(what ->
+                        !what.startsWith(StreamObjects.ROOT) || folders.stream().anyMatch(what::startsWith))
                 .toList();
     }
 
@@ -133,9 +193,11 @@ public final class BackupCheck {
                 : "; this is the tier of a cluster, which has its streams in /shard-0 and so on";
     }
 
-    private Checked checkMembers(StreamRecord whole) throws IOException {
+    private Checked checkMembers(BackedUpStream spread) throws IOException {
+        StreamRecord whole = spread.record();
         BackupMembers backed = BackupMembers.of(store, whole);
-        List<String> damage = new ArrayList<>(backed.damage());
+        List<String> damage = new ArrayList<>(spread.findings());
+        damage.addAll(backed.damage());
         Position begin = begin(backed);
         List<Checked> all = new ArrayList<>();
         for (BackupMembers.Member member : backed.members()) {
@@ -179,16 +241,16 @@ public final class BackupCheck {
         return begin;
     }
 
-    /** Checks all events. The result counts those with {@code begin < id <= cut}. */
+    /** Checks all events. The result counts those with {@code begin < id <= cut} that lie above the erasure horizon. */
     private Checked check(BackedUpStream stream, Position begin, Position cut) throws IOException {
         Membership membership = stream.record().membership();
         int member = membership == null ? -1 : membership.index();
         StreamId id = stream.record().id();
         SegmentChain segments = stream.segments();
         if (segments.isEmpty()) {
-            return new Checked(id, member, 0, 0, 0, Position.ZERO, Position.ZERO, List.of());
+            return new Checked(id, member, 0, 0, 0, Position.ZERO, Position.ZERO, stream.findings());
         }
-        List<String> damage = new ArrayList<>(holes(stream));
+        List<String> damage = new ArrayList<>(stream.findings());
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         CopiedPages pages = new CopiedPages(blocks, id.generation(), -1, segments.through());
         CopiedPages.Start start = Restore.start(store, segments.first());
@@ -204,10 +266,12 @@ public final class BackupCheck {
         try {
             while (more) {
                 ArchivePage page = pages.read(at, Position.MAX, PAGE_EVENTS, PAGE_BYTES, null);
-                damage.addAll(unreadable(id, page));
+                damage.addAll(unreadable(id, page, segments, blocks));
                 Chunk read = page.events();
                 for (int i = 0; i < read.count() && !read.position(i).isAfter(cut); i++) {
-                    if (read.position(i).isAfter(begin)) {
+                    if (read.position(i)
+                            .isAfter(Position.max(
+                                    begin, stream.record().erasure().through()))) {
                         last = read.position(i);
                         first = counted++ == 0 ? last : first;
                     }
@@ -219,16 +283,33 @@ public final class BackupCheck {
         } catch (ArchiveException e) {
             throw new IOException(e.getMessage(), e);
         }
+        // A damaged checkpoint of producers makes no gap.
+        blocks.damage().forEach((segment, why) -> {
+            if (damage.stream().noneMatch(what -> what.contains(segment.object().name()))) {
+                damage.add(Restore.damaged(segment, why));
+            }
+        });
         damage.addAll(miscounted(segments, start, events));
         return new Checked(id, member, segments.parts().size(), segments.bytes(), counted, first, last, damage);
     }
 
-    private static List<String> unreadable(StreamId id, ArchivePage page) {
+    private static List<String> unreadable(StreamId id, ArchivePage page, SegmentChain segments, SegmentBlocks blocks) {
         return page.gaps().stream()
                 .filter(gap -> gap.reason() == Gap.Reason.DAMAGED)
                 .map(gap -> "events between " + Restore.shown(id, gap.from()) + " and " + Restore.shown(id, gap.to())
-                        + " can't be read")
+                        + " can't be read" + cause(segments.after(gap.from()), gap, blocks))
                 .toList();
+    }
+
+    /** Names the segment in which a gap begins, unless the gap is that of a missing segment. */
+    private static String cause(Part segment, Gap gap, SegmentBlocks blocks) {
+        String why = blocks.damage().get(segment);
+        if (why != null) {
+            return ": " + Restore.damaged(segment, why);
+        }
+        return segment.range().after().isAfter(gap.from())
+                ? ""
+                : ": they were missing when " + segment.object().name() + " was copied";
     }
 
     /**
@@ -251,21 +332,6 @@ public final class BackupCheck {
             return List.of();
         }
         return List.of(missing > 0 ? missing + " events are missing" : -missing + " events are there more than once");
-    }
-
-    /** A message for each range of ids whose segment is missing. */
-    private static List<String> holes(BackedUpStream stream) {
-        List<String> holes = new ArrayList<>();
-        StreamId id = stream.record().id();
-        Position at = Position.max(stream.pruned(), stream.segments().skipped());
-        for (Part next : stream.segments().parts()) {
-            if (next.range().after().isAfter(at)) {
-                holes.add("no segment has the events between " + Restore.shown(id, at) + " and "
-                        + Restore.shown(id, next.range().after()));
-            }
-            at = next.range().through();
-        }
-        return holes;
     }
 
     /**

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,11 @@ public record BackupCut(Position through, List<Member> members) {
     }
 
     private static String folder(StreamId stream) {
-        return StreamObjects.of(stream).folder() + "cut/";
+        return folder(StreamObjects.of(stream));
+    }
+
+    static String folder(StreamObjects stream) {
+        return stream.folder() + "cut/";
     }
 
     /** The newest cut of a stream; null if there is none, or if it is damaged. */
@@ -52,16 +57,27 @@ public record BackupCut(Position through, List<Member> members) {
         return all.isEmpty() ? null : parseOrNull(StreamObjects.text(store, all.get(all.size() - 1)));
     }
 
-    /** Stores this cut, unless the newest one is the same. */
-    void store(ObjectStore store, StreamId stream) throws IOException {
-        if (!equals(newest(store, stream))) {
-            long n = store.list(folder(stream)).stream()
-                    .map(object -> object.name().substring(folder(stream).length()))
-                    .filter(name -> name.matches("\\d{10}"))
-                    .mapToLong(name -> Long.parseLong(name) + 1)
-                    .reduce(0, Math::max);
-            store.putText(folder(stream) + StreamObjects.number(n), text(), Files.createTempFile("tidemark", ".cut"));
+    /**
+     * Stores this cut, unless the newest one is the same. Returns its name.
+     *
+     * @param listed the name of the cut in the backup's list, which may be missing; empty if there is none
+     */
+    String store(ObjectStore store, StreamId stream, String listed) throws IOException {
+        List<String> names = store.list(folder(stream)).stream()
+                .map(ObjectStore.Stored::name)
+                .toList();
+        String last = names.isEmpty() ? "" : names.get(names.size() - 1);
+        if (last.compareTo(listed) >= 0 && equals(newest(store, stream))) {
+            return last;
         }
+        long n = Stream.concat(names.stream(), Stream.of(listed))
+                .map(name -> name.substring(name.lastIndexOf('/') + 1))
+                .filter(name -> name.matches("\\d{10}"))
+                .mapToLong(name -> Long.parseLong(name) + 1)
+                .reduce(0, Math::max);
+        String name = folder(stream) + StreamObjects.number(n);
+        store.putText(name, text(), Files.createTempFile("tidemark", ".cut"));
+        return name;
     }
 
     String text() {

@@ -55,7 +55,7 @@ public final class BackupJob {
         this.listener = listener;
     }
 
-    /** Number of incomplete streams and journals, plus the number of holes. */
+    /** Number of incomplete streams and journals, plus the number of holes and of newly damaged streams. */
     public int failures() {
         return failures;
     }
@@ -76,6 +76,7 @@ public final class BackupJob {
         Set<StreamId> lacking =
                 new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
         Backup backup = Backup.open(store, listener::note);
+        backup.beginList();
         try {
             backup.markMissingAsDeleted(lacking);
             backUp(streams, lacking, backup);
@@ -83,7 +84,7 @@ public final class BackupJob {
             // Warn even after a failure, because no later run would find these warnings again.
             backup.warnings().forEach(listener::warn);
         }
-        failures += backup.holes().size();
+        failures += backup.holes().size() + backup.damaged();
     }
 
     private void backUp(List<Listed> streams, Set<StreamId> lacking, Backup backup) throws IOException {
@@ -98,6 +99,7 @@ public final class BackupJob {
                 }
             }
         } finally {
+            backup.storeList();
             UnfinishedRunFile.write(store, lacking);
         }
     }
@@ -208,13 +210,41 @@ public final class BackupJob {
      * restored stream would seem unfinished.
      */
     private Position copy(Part part, Backup backup) throws IOException {
-        Position end = source.fold(part);
+        Backup.Step record = () -> backup.record(part.id(), source.record(part));
+        backup.check(part.id());
+        Position end;
+        try {
+            end = source.fold(part);
+        } catch (IOException noFold) {
+            // The disk may be full, or Redis unreachable. The archived events are worth copying all the more.
+            try {
+                copyThrough(Position.MAX, part, backup, record);
+            } catch (IOException second) {
+                noFold.addSuppressed(second);
+            }
+            throw noFold;
+        }
         // `end` is the server's watermark after a fold. If the backup reaches further, the histories have diverged, and
         // this throws.
         backup.checkEnd(part.id(), end);
-        Backup.Step record = () -> backup.record(part.id(), source.record(part));
         long before = bytesStored;
-        // Fetch segments until the backup reaches the end, or the server has no more. 1 only lets the loop begin.
+        copyThrough(end, part, backup, record);
+        if (bytesStored == before) {
+            // No segment was stored, so the record wasn't either. The settings may have changed all the same.
+            record.run();
+        }
+        bytesStored += backup.repair(part.id(), after -> source.segment(part, after), record);
+        if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
+            throw new IOException("member " + part.member() + " doesn't give its newest events");
+        }
+        // If the backup still ends below the watermark, the run will warn that the stream has a gap.
+        backup.endsAt(part.id(), end);
+        return backup.through(part.id());
+    }
+
+    /** Fetches segments until the backup reaches a position, or the server has no more. */
+    private void copyThrough(Position end, Part part, Backup backup, Backup.Step record) throws IOException {
+        // 1 only lets the loop begin.
         long bytes = 1;
         while (bytes > 0 && backup.through(part.id()).isBefore(end)) {
             try {
@@ -225,16 +255,6 @@ public final class BackupJob {
             }
             bytesStored += bytes;
         }
-        if (bytesStored == before) {
-            // No segment was stored, so the record wasn't either. The settings may have changed all the same.
-            record.run();
-        }
-        if (part.member() != BackupSource.WHOLE && backup.through(part.id()).isBefore(end)) {
-            throw new IOException("member " + part.member() + " doesn't give its newest events");
-        }
-        // If the backup still ends below the watermark, the run will warn that the stream has a gap.
-        backup.endsAt(part.id(), end);
-        return backup.through(part.id());
     }
 
     private long addSegment(Part part, Backup backup, Backup.Step record) throws IOException {

@@ -38,16 +38,19 @@ record BackupMembers(BackupCut cut, List<Member> members, List<String> damage) {
     static BackupMembers of(ObjectStore backup, StreamRecord whole) throws IOException {
         StreamId id = whole.id();
         List<Member> members = new ArrayList<>();
+        List<String> damage = new ArrayList<>();
         for (int i = 0; i < whole.fixed().spread(); i++) {
             MemberStore store = new MemberStore(backup, i);
-            List<Restore.BackedUpStream> found = new Restore(store, restored -> {})
-                    .streams(store.listing(id), UnaryOperator.identity(), record -> Long.MAX_VALUE);
+            Inventory.Contents contents = new Inventory(store, state -> {})
+                    .of(store.listing(id), UnaryOperator.identity(), record -> Long.MAX_VALUE);
+            contents.findings().forEach(what -> damage.add("in " + store.folder() + ", " + what));
+            List<Restore.BackedUpStream> found = contents.streams();
             members.add(new Member(store, found.isEmpty() ? null : found.get(0)));
         }
-        List<String> damage = new ArrayList<>();
         BackupCut cut = BackupCut.newest(backup, id);
         if (cut == null || cut.members().size() != members.size()) {
-            damage.add("the cut of " + id.name() + " is missing or damaged, so only the events count that all members"
+            damage.add("the cut of " + id.name() + " in " + BackupCut.folder(StreamObjects.of(id))
+                    + " is missing or damaged, so only the events count that all members"
                     + " have passed; the next complete backup mends that");
             // Fall back to the lowest end of all members, and expect nothing of any single member.
             cut = new BackupCut(

@@ -9,7 +9,6 @@ import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
@@ -17,7 +16,6 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Membership;
-import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
@@ -34,6 +32,8 @@ import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -50,6 +50,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
@@ -64,7 +65,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each {@code run} takes these steps:
  *
  * <ol>
- *   <li>{@link #streams} turns a listing of the store into the streams to restore, each with its record and segments.
+ *   <li>The {@link Inventory} turns a listing of the store into the streams to restore, each with its record and segments.
  *   <li>{@link #rebuild} writes each stream's segments to a new archive. A missing or damaged segment doesn't fail the
  *       run: its events are archived as lost.
  *   <li>The consumer {@code report} gets the result of each stream.
@@ -95,8 +96,13 @@ public final class Restore {
     public static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
 
     private final ObjectStore store;
-    /** The newest record of each generation in the last listing. */
-    private List<ObjectStore.Stored> newestRecords = List.of();
+    private final Inventory inventory;
+
+    /** The store's content at the last listing. */
+    private Inventory.Contents contents = new Inventory.Contents(List.of(), Map.of(), List.of(), List.of());
+
+    /** Keeps or drops the age limits of a record. */
+    private UnaryOperator<StreamRecord> limits = UnaryOperator.identity();
 
     private final Consumer<Restored> report;
     private final ProgressLog progress;
@@ -123,13 +129,10 @@ public final class Restore {
     /** The data directory whose archives get long files, which hold several days; null for one file a day. */
     private @Nullable DataDirectory longFilesIn;
 
-    /** A cache of the records that were read. It stays valid, because objects never change. */
-    private final Map<ObjectStore.Stored, StreamRecord> stored = new ConcurrentHashMap<>();
-
     /**
      * A stream that was written.
      *
-     * @param events number of its events
+     * @param events number of its events, without those below the erasure horizon
      * @param last id of the last one; {@link Position#ZERO} if there is none
      * @param lost number of events that the backup should have and hasn't
      * @param damage messages about the parts that couldn't be read
@@ -138,16 +141,34 @@ public final class Restore {
         public Restored {
             damage = List.copyOf(damage);
         }
+
+        /** This result, with other findings before its own. */
+        Restored after(List<String> findings) {
+            return new Restored(
+                    stream,
+                    events,
+                    last,
+                    lost,
+                    Stream.concat(findings.stream(), damage.stream()).toList());
+        }
     }
 
     /**
      * A stream in the store, with the segments that a restore may use.
      *
-     * @param pruned the segments up to here are left out on purpose, and their events are no loss. Retention has
-     *     removed them, or all their events are erased
+     * @param segments without those that are left out on purpose: retention has removed them, or all their events are
+     *     erased
      * @param needed events before this position needn't be restored
+     * @param end the last event that the store should have
+     * @param findings messages about the stream's objects that are missing, and about a damaged record
      */
-    public record BackedUpStream(StreamRecord record, SegmentChain segments, Position pruned, Position needed) {}
+    public record BackedUpStream(
+            StreamRecord record, SegmentChain segments, Position needed, Position end, List<String> findings) {
+        /** The position up to which segments are left out on purpose. */
+        public Position pruned() {
+            return segments.skipped();
+        }
+    }
 
     /**
      * @param report gets each stream once it is complete
@@ -163,6 +184,49 @@ public final class Restore {
         this.store = store;
         this.report = report;
         this.progress = new ProgressLog(clock, progress);
+        inventory = new Inventory(store, this::moved);
+    }
+
+    /** Makes the restore drop the streams' age limits, and bring back the events that {@code event_max_age} has erased. */
+    public void dropAgeLimits() {
+        limits = AgedEvents::withoutLimits;
+    }
+
+    /** Adds records from elsewhere, such as a cluster's Redis, which replace damaged ones in the store. */
+    public void addSpareRecords(Collection<StreamRecord> records) {
+        records.forEach(inventory::addSpare);
+    }
+
+    /** False if a restore gives a stream another record than its newest one in the store, such as a spare copy. */
+    public Predicate<StreamRecord> isStored() {
+        return Set.copyOf(contents.newest().values())::contains;
+    }
+
+    /** Messages about the damage that belongs to no restored stream, such as a stream that is left out for its record. */
+    public List<String> findings() {
+        return List.copyOf(contents.findings());
+    }
+
+    /**
+     * Gives each stream that was left out a folder with an unreadable record. A server that starts there refuses the
+     * stream's name, instead of taking it for unused.
+     *
+     * @param isOfShard true if the store may have late uploads of deleted streams
+     * @throws IOException if the shared queue was left out, because the names of its streams are unknown
+     */
+    public void reserveUnusable(Path root, boolean isOfShard) throws IOException {
+        for (Inventory.Unusable unusable : contents.unusable()) {
+            if (isOfShard && !unusable.wasThere()) {
+                continue;
+            }
+            if (StreamObjects.isOfQueue(unusable.folder().folder())) {
+                throw new IOException("the shared queue " + unusable.why()
+                        + ". Put that file back, or get the other streams with 'tidemark restore'");
+            }
+            Path folder = root.resolve(unusable.folder().diskFolder());
+            Disk.createDirectories(folder);
+            Disk.replace(folder.resolve(StreamRecords.FILE), "In the tier, " + unusable.why() + "\n", true);
+        }
     }
 
     /** A number that rises while the restore makes progress. Any thread. */
@@ -202,7 +266,8 @@ public final class Restore {
         Set<StreamId> kept = records().stream().map(StreamRecord::id).collect(Collectors.toSet());
         // Group the records by name, without those that a backup has written. Within a name, a stream is deleted if its
         // record says so, or if another record replaces it.
-        Map<StreamName, List<ObjectStore.Stored>> byName = newestRecords.stream()
+        Map<StreamName, List<ObjectStore.Stored>> byName = contents.newest().keySet().stream()
+                .sorted(Comparator.comparing(ObjectStore.Stored::name))
                 .filter(object -> StreamObjects.epochOfRecord(object.name()) != StreamObjects.EPOCH)
                 .collect(Collectors.groupingBy(object -> known(object).id().name()));
         return byName.values().stream()
@@ -229,7 +294,7 @@ public final class Restore {
     }
 
     private StreamRecord known(ObjectStore.Stored record) {
-        return Objects.requireNonNull(stored.get(record));
+        return Objects.requireNonNull(contents.newest().get(record));
     }
 
     /** The watermark of each stream that was written without damage. */
@@ -260,7 +325,7 @@ public final class Restore {
         // First decide which names to restore. A record without a membership is that of an ordinary stream, or of a
         // spread stream as a whole. Both want their journals. The ordinary stream is wanted itself too. The spread
         // stream goes into "spread" instead, and is merged from its members below.
-        Map<StreamName, StreamRecord> spread = new TreeMap<>();
+        Map<StreamName, BackedUpStream> spread = new TreeMap<>();
         Set<StreamName> wanted = new HashSet<>();
         for (BackedUpStream stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
             StreamName name = stream.record().id().name();
@@ -272,7 +337,7 @@ public final class Restore {
                 }
             }
             if (stream.record().fixed().spread() > 1) {
-                spread.put(name, stream.record());
+                spread.put(name, stream);
                 wanted.remove(name);
             }
         }
@@ -288,11 +353,12 @@ public final class Restore {
                         ? record
                         : record.tombstone(),
                 record -> Long.MAX_VALUE);
-        for (StreamRecord record : spread.values()) {
+        for (BackedUpStream spreadStream : spread.values()) {
+            StreamRecord record = spreadStream.record();
             // Only the record of a spread stream as a whole has no membership.
             Membership member = record.membership();
             if (member == null) {
-                Restored restored = new SpreadRestore(store, root, record).run();
+                Restored restored = new SpreadRestore(store, root, spreadStream, limits).run();
                 if (!restored.damage().isEmpty()) {
                     withoutEnd.add(record.id());
                 }
@@ -304,6 +370,7 @@ public final class Restore {
             }
         }
         if (count == 0 && !hasQueue) {
+            leftOut.addAll(contents.findings());
             throw new IOException(
                     leftOut.isEmpty()
                             ? "there is no backup with a stream" + new BackupCheck(store).hintAtShards()
@@ -393,17 +460,19 @@ public final class Restore {
                     stream -> {
                         records.create(stream.record());
                         Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
-                        if (restored.damage().isEmpty()) {
+                        if (restored.last().isBefore(stream.end())
+                                && !(restored.damage().isEmpty()
+                                        && stream.findings().isEmpty())) {
+                            // The damage reaches the stream's end.
+                            withoutEnd.add(restored.stream());
+                        } else if (restored.damage().isEmpty()) {
                             ends.put(
                                     restored.stream(),
                                     archives.stream(stream.record()).count());
-                        } else if (restored.last().isBefore(stream.segments().through())) {
-                            // The damage reaches the stream's end: the archive stops before the last segment does.
-                            withoutEnd.add(restored.stream());
                         }
                         done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
                         taken.accept(0);
-                        return restored;
+                        return restored.after(stream.findings());
                     },
                     report);
         }
@@ -501,96 +570,8 @@ public final class Restore {
     public List<BackedUpStream> streams(
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
-        // Group segments, records and pruning markers by the stream that owns them. The listing is in name order, so
-        // the last record of a stream is its newest.
-        Map<String, List<Part>> parts = new TreeMap<>();
-        Map<String, ObjectStore.Stored> records = new HashMap<>();
-        Map<String, Position> pruned = new HashMap<>();
-        for (ObjectStore.Stored object : listing.objects()) {
-            StreamObjects owner = StreamObjects.owning(object.name());
-            StreamObjects.Range range = StreamObjects.Range.of(object.name());
-            if (owner != null && StreamObjects.isRecord(object.name())) {
-                records.put(owner.folder(), object);
-            } else if (owner != null && range != null) {
-                parts.computeIfAbsent(owner.folder(), folder -> new ArrayList<>())
-                        .add(new Part(object, range));
-            } else if (owner != null) {
-                pruned.merge(owner.folder(), StreamObjects.prunedThrough(object.name()), Position::max);
-            }
-        }
-        List<ObjectStore.Stored> unread = records.values().stream()
-                .filter(object -> !stored.containsKey(object))
-                .toList();
-        AtomicInteger read = new AtomicInteger();
-        ParallelRequests.run(store, unread, this::record, record -> {
-            int count = read.incrementAndGet();
-            moved(() -> "the settings of " + count + " of " + unread.size() + " streams are read");
-        });
-        newestRecords = List.copyOf(records.values());
-        Map<StreamName, BackedUpStream> newest = new TreeMap<>();
-        for (Map.Entry<String, ObjectStore.Stored> entry : records.entrySet()) {
-            StreamRecord record = present.apply(record(entry.getValue()));
-            if (!record.deleted()) {
-                SegmentChain all =
-                        SegmentChain.of(parts.getOrDefault(entry.getKey(), List.of()), listing.sameLiveLog());
-                Position begin = pruned.getOrDefault(entry.getKey(), Position.ZERO);
-                if (record.id().name().isJournal() && !begin.isBefore(all.through())) {
-                    // Pruning never removes a journal's last segment, but here the marker covers all segments. This
-                    // happens if a backup was interrupted between two writes: it has stored the marker, but not the
-                    // journal's next segment. Use the previous marker, or the journal would be restored as empty.
-                    begin = markBelow(listing, entry.getKey(), all.through());
-                }
-                // A full restore leaves out the leading segments that have only erased events.
-                if (neededMs.applyAsLong(record) == Long.MAX_VALUE) {
-                    begin = Position.max(begin, erasedThrough(record, all));
-                }
-                SegmentChain segments = all.afterPruning(begin);
-                long fromMs = segments.through().ms() - neededMs.applyAsLong(record);
-                Position needed = new Position(Math.max(0, fromMs), 0);
-                // Several generations of a name may be there, if a deletion wasn't recorded. The newest one wins.
-                newest.merge(
-                        record.id().name(),
-                        new BackedUpStream(record, segments, begin, needed),
-                        (one, other) ->
-                                one.record().createdMs() > other.record().createdMs() ? one : other);
-            }
-        }
-        return new ArrayList<>(newest.values());
-    }
-
-    /**
-     * The position up to which a full restore can skip segments, because they have only erased events;
-     * {@link Position#ZERO} if it can skip none.
-     *
-     * <p>A backup keeps such segments, but the server prunes erased history. So the next run of the backup may have
-     * missed events, and its first segment then begins after a hole. If the hole lies below the erasure horizon too,
-     * nothing is lost. Skipping the segments before the hole keeps the restore from reporting it.
-     */
-    private Position erasedThrough(StreamRecord record, SegmentChain segments) throws IOException {
-        Position horizon = record.erasure().through();
-        // Search from the end for the newest segment before which everything is erased. Its name shows where the
-        // segment before it ended, and its first block where its own events begin. Both must be at or below the
-        // horizon. With a horizon at 250 and segments that end at 100, 200 and 300, the result is 200.
-        for (int i = segments.parts().size() - 1; i >= 0 && !horizon.equals(Position.ZERO); i--) {
-            Part part = segments.parts().get(i);
-            Position after = part.range().after();
-            if (!after.isAfter(horizon) && !after.equals(Position.ZERO) && !isInWindow(record, after, segments)) {
-                CopiedPages.Start start = start(store, part);
-                if (start != null && !start.after().isAfter(horizon)) {
-                    return after;
-                }
-            }
-        }
-        return Position.ZERO;
-    }
-
-    /**
-     * True if an event lies in the stream's last acceptance window. Such an event is restored even if it is erased,
-     * because a starting server needs the ordinals of that window.
-     */
-    private static boolean isInWindow(StreamRecord record, Position event, SegmentChain segments) {
-        return record.settings().get(Setting.ACCEPTANCE_WINDOW) instanceof Long windowMs
-                && event.ms() > segments.through().ms() - windowMs;
+        contents = inventory.of(listing, record -> present.apply(limits.apply(record)), neededMs);
+        return contents.streams();
     }
 
     /** The position and totals at the start of a segment; null if they can't be read. */
@@ -600,24 +581,6 @@ public final class Restore {
         } catch (SegmentCodec.Damaged e) {
             return null;
         }
-    }
-
-    /** The position of the highest pruning marker below {@code end}. */
-    private static Position markBelow(TierListing listing, String folder, Position end) {
-        return listing.objects().stream()
-                .filter(object -> object.name().startsWith(folder))
-                .map(object -> StreamObjects.prunedThrough(object.name()))
-                .filter(end::isAfter)
-                .reduce(Position.ZERO, Position::max);
-    }
-
-    private StreamRecord record(ObjectStore.Stored object) throws IOException {
-        StreamRecord record = stored.get(object);
-        if (record == null) {
-            record = RecordText.parse(StreamObjects.text(store, object));
-            stored.put(object, record);
-        }
-        return record;
     }
 
     /**
@@ -633,7 +596,9 @@ public final class Restore {
         SegmentChain segments = stream.segments().newest(needed);
         Restored restored = write(
                 new ArchiveRebuild(archives, stream.record(), needed, foldMs),
-                new BackedUpStream(stream.record(), segments, stream.pruned(), needed),
+                stream.record().id(),
+                segments,
+                needed,
                 taken);
         // The result stands if there is no earlier segment, or if the first one that was used is intact.
         if (segments.equals(stream.segments())
@@ -650,29 +615,32 @@ public final class Restore {
         return rebuild(archives, stream, new Position(Math.max(0, earlier.ms() - neededMs), 0), foldMs, taken);
     }
 
-    private Restored write(ArchiveRebuild archive, BackedUpStream stream, IntConsumer taken) throws IOException {
+    private Restored write(
+            ArchiveRebuild archive, StreamId id, SegmentChain segments, Position needed, IntConsumer taken)
+            throws IOException {
         List<String> damage = new ArrayList<>();
         try (archive) {
             // "at" is the position at which the next segment must begin. Pruned segments aren't missing, and neither
             // are the older ones that this restore skips.
-            Position at = Position.max(stream.pruned(), stream.segments().skipped());
-            for (Part next : stream.segments().parts()) {
-                if (next.range().after().isAfter(at)) {
-                    // A segment is missing here. The totals in the next one show how many events are lost.
+            Position at = segments.skipped();
+            for (Part next : segments.parts()) {
+                if (next.range().after().isAfter(at) && !next.range().after().isBefore(needed)) {
+                    // A needed segment is missing here. The totals in the next one show how many events are lost.
                     archive.skip();
-                    StreamId id = stream.record().id();
-                    damage.add("no segment has the events of " + id.name() + " between " + shown(id, at) + " and "
-                            + shown(id, next.range().after()));
                 }
-                String found = take(next, stream.needed(), archive, taken);
+                String found = take(next, needed, archive, taken);
                 if (found != null) {
-                    damage.add(next.object().name() + " is damaged: " + found);
+                    damage.add(damaged(next, found));
                 }
                 at = next.range().through();
             }
             archive.publish();
-            return new Restored(stream.record().id(), archive.events(), archive.last(), archive.lost(), damage);
+            return new Restored(id, archive.events(), archive.last(), archive.lost(), damage);
         }
+    }
+
+    static String damaged(Part segment, String why) {
+        return segment.object().name() + " is damaged: " + why;
     }
 
     /** A position as text for a message. */

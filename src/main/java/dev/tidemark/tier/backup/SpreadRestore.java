@@ -37,16 +37,22 @@ final class SpreadRestore {
     private final ObjectStore store;
     private final Path root;
     private final StreamRecord whole;
+    private final UnaryOperator<StreamRecord> limits;
     private final List<Archive> opened = new ArrayList<>();
     private final List<String> damage = new ArrayList<>();
     private long lost;
     private Erasure erasure = Erasure.NONE;
 
-    /** @param root the directory of the new archives */
-    SpreadRestore(ObjectStore store, Path root, StreamRecord whole) {
+    /**
+     * @param root the directory of the new archives
+     * @param limits keeps or drops the age limits of a member's record
+     */
+    SpreadRestore(ObjectStore store, Path root, Restore.BackedUpStream whole, UnaryOperator<StreamRecord> limits) {
         this.store = store;
         this.root = root;
-        this.whole = whole;
+        this.whole = whole.record();
+        this.limits = limits;
+        damage.addAll(whole.findings());
     }
 
     Restore.Restored run() throws IOException {
@@ -71,18 +77,17 @@ final class SpreadRestore {
             restored.damage()
                     .forEach(what -> damage.add("member " + member.store().member() + ": " + what));
         });
-        int unused = restore.run(
-                folder, member.store().listing(whole.id()), UnaryOperator.identity(), record -> Long.MAX_VALUE);
-        Restore.BackedUpStream backed = member.backed();
+        int unused = restore.run(folder, member.store().listing(whole.id()), limits, record -> Long.MAX_VALUE);
+        StreamRecord backed = restore.records().stream().findAny().orElse(null);
         if (backed == null) {
             // The backup lacks this member. Give it an empty archive, so that its events count as lost below.
             new StreamRecords(folder).create(whole);
         } else {
-            erasure = erasure.and(backed.record().erasure());
+            erasure = erasure.and(backed.erasure());
         }
         Archive archives = new Archive(folder, Restore.LIMITS, () -> 0);
         opened.add(archives);
-        StreamArchive archive = archives.stream(backed == null ? whole : backed.record());
+        StreamArchive archive = archives.stream(backed == null ? whole : backed);
         archive.open();
         Position last = archive.watermark();
         // Collect the losses at the member's end, which its archive can't show. The first is the part that the cut

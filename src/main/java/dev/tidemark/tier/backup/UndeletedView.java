@@ -8,6 +8,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.tier.BackupGeneration;
+import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.DeletedNames;
 import dev.tidemark.tier.FormatMark;
 import dev.tidemark.tier.MemberStore;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -85,8 +87,47 @@ public final class UndeletedView implements ObjectStore {
         // Do the same in the folder of each member number, until one is empty.
         for (int i = 0; !backup.list(new MemberStore(backup, i).folder(), "", 1).isEmpty(); i++) {
             view.hideCheckpoints(new MemberStore(backup, i));
+            view.adjustList(new MemberStore(backup, i));
         }
+        view.adjustList(backup);
         return view;
+    }
+
+    /** The objects of one deleted stream without its tombstone, and what the backup's list expects of them. */
+    static TierListing listingOf(ObjectStore backup, StreamObjects stream, ContentList list) throws IOException {
+        List<Stored> objects = new ArrayList<>(backup.list(stream.folder()));
+        Stored tombstone = objects.stream()
+                .filter(object -> StreamObjects.isRecord(object.name()))
+                .reduce((older, newer) -> newer)
+                .orElseThrow(() -> new IOException(stream.folder() + " has just left the backup"));
+        objects.remove(tombstone);
+        // Records are numbered without gaps. Of the two names that a record may have, this one sorts first.
+        String before = stream.record(StreamObjects.EPOCH, StreamObjects.numberOf(tombstone.name()) - 1);
+        ContentList.Entry listed =
+                list.entries().getOrDefault(stream.folder(), new ContentList.Entry(stream.folder(), "", ""));
+        ContentList expected =
+                new ContentList(ContentList.ROOT, Map.of(stream.folder(), listed.withRecord(before, "")), false);
+        return new TierListing(objects, false, expected);
+    }
+
+    /** Makes the list of the backup's top folder, or of a member's folder, expect no object that the view hides. */
+    private void adjustList(ObjectStore part) throws IOException {
+        ContentList list = ContentList.read(part);
+        if (list.object().isEmpty()) {
+            return;
+        }
+        List<ContentList.Entry> entries = new ArrayList<>();
+        for (ContentList.Entry entry : list.entries().values()) {
+            if (!hidden.contains(folderOf(part) + entry.folder())) {
+                boolean isRevived = hidden.contains(folderOf(part) + entry.record());
+                entries.add(isRevived ? entry.withRecord("", "") : entry);
+            }
+        }
+        StringBuilder text = new StringBuilder();
+        ContentList.write(entries, text);
+        // A damaged list stays damaged: it loses the end of its last line.
+        text.setLength(text.length() - (list.isDamaged() ? 2 : 0));
+        replaced.put(folderOf(part) + list.object(), text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     // ---- choosing the streams
@@ -157,6 +198,7 @@ public final class UndeletedView implements ObjectStore {
             bringJournal(part, name.journal(), fromMs, untilMs);
             bringJournal(part, name.checkpoints(), fromMs, untilMs);
         }
+        notes.accept(name + " is restored as its last backup saw it; erase again what was erased after that");
         if (DeletedNames.expires(record)) {
             notes.accept(name + " had a lifetime: expire_after begins anew, and an expire_at in the past is removed");
         }
@@ -224,6 +266,7 @@ public final class UndeletedView implements ObjectStore {
     }
 
     private void hide(ObjectStore part, BackupGeneration stream) throws IOException {
+        hidden.add(folderOf(part) + stream.folder());
         part.list(stream.folder()).forEach(object -> hidden.add(folderOf(part) + object.name()));
     }
 

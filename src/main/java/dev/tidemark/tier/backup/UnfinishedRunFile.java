@@ -1,14 +1,15 @@
 package dev.tidemark.tier.backup;
 
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,8 +39,27 @@ public final class UnfinishedRunFile {
         backup.putText(FILE, lines, Files.createTempFile("tidemark", ".txt"));
     }
 
+    /**
+     * The streams that the last run hasn't completed.
+     *
+     * @param missing the names of those that the backup lacks altogether
+     * @param older the names of the others
+     * @param generations the generations of the others
+     */
+    public record Unfinished(List<String> missing, List<String> older, Set<Generation> generations) {
+        public String warning() {
+            return "warning: the last run of this backup was interrupted or incomplete"
+                    + named("missing streams", missing) + named("streams that may lack events or groups", older);
+        }
+    }
+
     /** A warning if the last run was interrupted or incomplete. */
     public static Optional<String> warning(ObjectStore backup) throws IOException {
+        return read(backup).map(Unfinished::warning);
+    }
+
+    /** Reads the file; empty if the last run was complete. */
+    public static Optional<Unfinished> read(ObjectStore backup) throws IOException {
         List<ObjectStore.Stored> listed = backup.list(FILE);
         if (listed.isEmpty()) {
             return Optional.empty();
@@ -49,17 +69,19 @@ public final class UnfinishedRunFile {
                 .filter(StreamObjects::isRecord)
                 .map(StreamObjects::owning)
                 .collect(Collectors.toSet());
-        byte[] content = backup.get(
-                listed.get(0).name(), 0, Math.toIntExact(listed.get(0).bytes()));
-        List<String> missing = new ArrayList<>();
-        List<String> older = new ArrayList<>();
-        new String(content, StandardCharsets.UTF_8)
+        Unfinished streams = new Unfinished(new ArrayList<>(), new ArrayList<>(), new HashSet<>());
+        StreamObjects.text(backup, listed.get(0))
                 .lines()
                 .map(line -> line.split("\t", 2))
-                .forEach(parts -> (recorded.contains(new StreamObjects(parts[0])) ? older : missing)
-                        .add(Problem.visible(parts[parts.length - 1])));
-        return Optional.of("warning: the last run of this backup was interrupted or incomplete"
-                + named("missing streams", missing) + named("streams that may lack events or groups", older));
+                .forEach(parts -> {
+                    StreamObjects folder = new StreamObjects(parts[0]);
+                    boolean isThere = recorded.contains(folder);
+                    (isThere ? streams.older : streams.missing).add(Problem.visible(parts[parts.length - 1]));
+                    if (isThere) {
+                        Optional.ofNullable(folder.generation()).ifPresent(streams.generations::add);
+                    }
+                });
+        return Optional.of(streams);
     }
 
     private static String named(String what, List<String> names) {

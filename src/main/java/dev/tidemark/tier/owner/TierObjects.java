@@ -102,6 +102,7 @@ class TierObjects {
     final OwnershipCheck check;
     final TierWriter writer;
     final TierRecords records;
+    final TierList list;
     final TierDeletions deletions;
     final UnusedSegments unusedSegments;
     final Tombstones tombstones;
@@ -168,7 +169,8 @@ class TierObjects {
         writer = new TierWriter(store, check, data);
         deletions = new TierDeletions(store, check, clock, metrics);
         unusedSegments = new UnusedSegments(store, index, deletions, clock);
-        records = new TierRecords(store, writer, deletions);
+        list = new TierList(store, index, writer, deletions, data.resolve("archive"), clock);
+        records = new TierRecords(store, writer, deletions, list);
         tombstones = new Tombstones(store, writer, deletions, clock);
     }
 
@@ -254,6 +256,7 @@ class TierObjects {
 
     /** Ends the ownership with the marker of a clean stop. */
     void leave(StopMark mark) throws IOException {
+        list.store(records);
         owner.markCleanStop(mark);
     }
 

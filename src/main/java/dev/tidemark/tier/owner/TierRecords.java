@@ -9,9 +9,11 @@ import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.StreamObjects;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,7 @@ final class TierRecords {
     private final ObjectStore store;
     private final TierWriter writer;
     private final TierDeletions deletions;
+    private final TierList list;
 
     private final Map<StreamObjects, Newest> newest = new ConcurrentHashMap<>();
     /** Deleted streams whose objects wait for their deletion. */
@@ -34,7 +37,8 @@ final class TierRecords {
     private record Newest(
             ObjectStore.Stored object, @Nullable UUID digest) {}
 
-    TierRecords(ObjectStore store, TierWriter writer, TierDeletions deletions) {
+    TierRecords(ObjectStore store, TierWriter writer, TierDeletions deletions, TierList list) {
+        this.list = list;
         this.store = store;
         this.writer = writer;
         this.deletions = deletions;
@@ -50,6 +54,14 @@ final class TierRecords {
 
     Set<StreamObjects> streams() {
         return Set.copyOf(newest.keySet());
+    }
+
+    /** The name of the newest record of each stream that isn't being removed, in the order of the folders. */
+    Map<StreamObjects, String> present() {
+        Map<StreamObjects, String> present = new TreeMap<>(Comparator.comparing(StreamObjects::folder));
+        newest.forEach((stream, record) -> present.put(stream, record.object().name()));
+        beingRemoved.forEach(stream -> present.remove(StreamObjects.of(stream)));
+        return present;
     }
 
     boolean has(StreamId stream) {
@@ -124,7 +136,7 @@ final class TierRecords {
                     .filter(name -> !name.equals(last))
                     .toList();
             beingRemoved.add(stream);
-            deletions.inOrder(others, last, () -> {
+            list.deleteBefore(last, others, () -> {
                 newest.remove(objects);
                 beingRemoved.remove(stream);
             });

@@ -51,6 +51,7 @@ import org.slf4j.event.Level;
  *       That <i>confirms</i> all these segments, and raises the safe marks. Repeat for the streams that have more. A
  *       stream's segments of one round are its <i>turn</i>, which has {@link #TURN_SEGMENTS} at most.
  *   <li><i>Bury</i> the deleted streams, which means to store their tombstones in the tier.
+ *   <li>Store the list of the tier's content, if that is due.
  *   <li>Delete needless objects for a short time.
  * </ol>
  *
@@ -90,6 +91,7 @@ public final class TierUpload {
 
     private final Clock clock;
     private final DueUploads due;
+    private final long maxLagMs;
 
     /** True if old local files are removed once the tier has them. */
     private final boolean filesLeave;
@@ -257,6 +259,7 @@ public final class TierUpload {
         this.clock = clock;
         due = new DueUploads(clock, pace, metrics);
         this.filesLeave = pace.filesLeave();
+        maxLagMs = pace.maxLagMs();
         this.metrics = metrics;
         retryAtNs = clock.monotonicNs();
     }
@@ -432,10 +435,11 @@ public final class TierUpload {
             // that is behind stays in "due", which returns it when it has waited long enough.
             toRecheck.removeIf(stream ->
                     stream.failed == 0 && stream.isSettled() && !(stream.behindSinceNs != 0 && stream.isUrgent()));
-            // Skip these two background jobs in the first round that has streams. That round is part of the server's
+            // Skip these background jobs in the first round that has streams. That round is part of the server's
             // start, for which clients wait.
             if (!first && !stopped) {
                 compareRecords();
+                objects.list.storeIfDue(objects.records, maxLagMs);
                 objects.reviewUnused();
                 var unusedMore = objects.deletions.turn();
             }

@@ -17,6 +17,7 @@ final class TierWriter {
     private final OwnershipCheck check;
     private final Path data;
     private final AtomicLong files = new AtomicLong();
+    private final AtomicLong writes = new AtomicLong();
     private volatile long epoch;
     /** The newest format that the store is known to be marked with; guarded by this. */
     private int admitted = 1;
@@ -40,6 +41,11 @@ final class TierWriter {
         return epoch;
     }
 
+    /** Number of objects that were stored, or may have been. */
+    long writes() {
+        return writes.get();
+    }
+
     /** A path for a temporary file, which the caller must remove. */
     Path scratch() {
         return data.resolve(DataDirectory.UPLOAD + files.incrementAndGet() + ".part");
@@ -56,11 +62,13 @@ final class TierWriter {
 
     void put(String name, Path content) throws IOException {
         check.unlessRecent();
+        writes.incrementAndGet();
         store.put(name, content);
     }
 
     void putText(String name, String text) throws IOException {
         check.unlessRecent();
+        writes.incrementAndGet();
         store.putText(name, text, scratch());
     }
 }

@@ -121,6 +121,8 @@ public final class TierStart {
             data.mark(FormatMark.of(store));
             data.fillArchive(directory -> {
                 int streams = restore.run(directory, record -> neededMs(unlessSpread(record, "tier.url"), defaults));
+                restore.findings().forEach(what -> LOG.error("{}: {}", url, what));
+                restore.reserveUnusable(directory, false);
                 restore.tombstones().forEach(new StreamRecords(directory)::create);
                 LOG.info(
                         "the data directory is new: {} streams are taken from {}{}",

@@ -275,7 +275,10 @@ class BackupIT {
         assertEquals(201, SERVER.api().append("new", List.of("1", "2")).status());
         Command backup = backUp();
         List<String> now = files();
-        assertTrue(now.containsAll(firstBackup));
+        // Only the list of the content is replaced.
+        assertTrue(now.containsAll(firstBackup.stream()
+                .filter(file -> !file.contains("/contents/"))
+                .toList()));
         assertTrue(line(backup, "new").startsWith("new: up to EVT"));
         assertTrue(backUp().text().endsWith(" streams: 0.0 MB new\n"));
         assertEquals(now, files());
