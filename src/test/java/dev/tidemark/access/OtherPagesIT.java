@@ -13,13 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What pages of other sites get to see: nothing, unless the configuration names them. */
-@Tag("R51")
 class OtherPagesIT {
     private static final String ALLOWED = "https://app.example.org";
 

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What every archive does, in memory or on disk. */
@@ -108,7 +107,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F4")
     void anEmptyArchiveHasNoWatermarkAndNoEvents() {
         ArchiveAppender archive = create();
         archive.open();
@@ -124,8 +122,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F1")
-    @Tag("R26")
     void whatWasFoldedComesBackByteForByte() {
         ArchiveAppender archive = create();
         Random random = new Random(26);
@@ -164,7 +160,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F2")
     void anEmptySliceIsANoOp() {
         ArchiveAppender archive = create();
         fold(archive, run(0, 1, 3));
@@ -177,7 +172,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F2")
     void aSliceThatDoesNotRiseIsRefusedBeforeAnythingIsWritten() {
         ArchiveAppender archive = create();
         fold(archive, run(0, 1, 3));
@@ -201,7 +195,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F2")
     void aSliceOverTheBorderOfARollFileIsRefused() {
         ArchiveAppender archive = create();
         assertRefused(() -> archive.append(slices(run(DAY_MS - 2, 1, 4))));
@@ -213,7 +206,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F12")
     void anExactMillisecondWindowHasItsFirstMillisecondAndNotTheOneAtItsEnd() {
         ArchiveAppender archive = create();
         List<Event> events = new ArrayList<>();
@@ -467,8 +459,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F4")
-    @Tag("F5")
     void theEndIsFoundAgainAfterAnUncleanStop() {
         ArchiveAppender archive = create();
         fold(archive, run(0, 1, 100));
@@ -485,7 +475,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("F4")
     void theWatermarkNeverGoesBackAndNeverPassesWhatIsForced() {
         ArchiveAppender archive = create();
         fold(archive, run(0, 1, 3));
@@ -629,7 +618,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("R28")
     void anArchiveWithoutProducersKnowsNone() {
         ArchiveAppender archive = create();
         assertFalse(archive.hasProducers());
@@ -640,7 +628,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("R28")
     void requestsOfProducersAreFoundUpToW() {
         ArchiveAppender archive = create();
         Event first = marked(5, 11, "p", 0);
@@ -655,7 +642,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("R28")
     void aCheckpointStandsForAllBeforeItAlsoAfterAKill() {
         ArchiveAppender archive = create();
         fold(archive, List.of(marked(1, 1, "forgotten", 0), event(at(2, 0), 2)));
@@ -681,7 +667,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("R28")
     void aCheckpointInANewRollFileAndOneOfNothingAreTaken() {
         ArchiveAppender archive = create();
         Event old = marked(1, 1, "p", 0);
@@ -703,7 +688,6 @@ public abstract class ArchiveContract {
     }
 
     @Test
-    @Tag("R28")
     void missingOrdinalsBehindACheckpointsFileAreStillTold() {
         ArchiveAppender archive = create();
         archive.append(slices(marked(1, 1, "p", 0)));
@@ -720,7 +704,6 @@ public abstract class ArchiveContract {
     // ---- pruning
 
     @Test
-    @Tag("R03")
     void theOldestFilesArePrunedAndNeverTheNewest() {
         ArchiveAppender archive = create();
         fold(archive, List.of(marked(0, 1, "p", 0)));

@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -76,7 +75,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aFlippedByteCostsOneEvent() {
         List<Event> events = files.days(root, 3, 400);
         Path file = ArchiveFiles.file(root, 1);
@@ -111,7 +109,6 @@ class ArchiveDamageIT {
 
     /** A hole where every search comes by. */
     @Test
-    @Tag("R37")
     void aLongHoleIsNoGapForWhoIsFarBehindIt() {
         List<Event> events = files.days(root, 1, 3_000);
         Path file = ArchiveFiles.file(root, 0);
@@ -135,7 +132,6 @@ class ArchiveDamageIT {
 
     /** A hole so long that a search ends before it though what is wanted lies just behind it. */
     @Test
-    @Tag("R37")
     void aHoleThatASearchDoesNotPassIsNoGapForWhoIsBehindIt() {
         List<Event> events = files.days(root, 1, 4_000);
         damage(ArchiveFiles.file(root, 0), 2_041, 1_100);
@@ -155,7 +151,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aZeroedPageInTheMiddleIsAGap() {
         List<Event> events = files.days(root, 3, 2_000);
         Path file = ArchiveFiles.file(root, 1);
@@ -178,7 +173,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aMissingMiddleFileIsAGap() throws IOException {
         List<Event> events = files.days(root, 4, 100);
         Files.delete(ArchiveFiles.file(root, 2));
@@ -191,7 +185,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aFileOfZeroLengthIsKeptAsideAndAGap() throws IOException {
         List<Event> events = files.days(root, 3, 100);
         Files.write(ArchiveFiles.file(root, 1), new byte[0]);
@@ -201,7 +194,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aMissingOldestFileMovesTheEarliest() throws IOException {
         List<Event> events = files.days(root, 3, 100);
         Files.delete(ArchiveFiles.file(root, 0));
@@ -213,7 +205,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void whenTheNewestFileIsMissingTheWatermarkIsWhatIsLeft() throws IOException {
         List<Event> events = files.days(root, 3, 100);
         Files.delete(ArchiveFiles.file(root, 2));
@@ -225,7 +216,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void whenAllFilesAreMissingItIsEmptyAndGoesOn() throws IOException {
         files.days(root, 3, 100);
         for (int day = 0; day < 3; day++) {
@@ -238,7 +228,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void aFileRemovedWhileRunningIsAGapAndAppendingGoesOn() throws IOException {
         List<Event> events = files.days(root, 4, 100);
         StreamArchive archive = files.open(root);
@@ -253,7 +242,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void whenAllFilesAreRemovedWhileRunningFoldingGoesOn() throws IOException {
         files.days(root, 3, 100);
         StreamArchive archive = files.open(root);
@@ -275,7 +263,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R37")
     void whenTheNewestFileIsRemovedWhileRunningTheHoleIsAnnounced() throws IOException {
         List<Event> events = files.days(root, 3, 100);
         StreamArchive archive = files.open(root);
@@ -347,7 +334,6 @@ class ArchiveDamageIT {
     }
 
     @Test
-    @Tag("R54")
     void withoutItsMetadataFileItOpensAsBefore() throws IOException {
         List<Event> events = files.days(root, 2, 10);
         Files.deleteIfExists(ArchiveFiles.folder(root).resolve(ArchiveFolder.METADATA));

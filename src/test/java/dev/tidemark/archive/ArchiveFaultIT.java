@@ -50,8 +50,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("F3")
-    @Tag("R05")
     void aFailedForceIsNoFoldAndIsWrittenAgain() {
         StreamArchive archive = files.open(root, disk);
         fold(archive, run(0, 1, 100));
@@ -72,7 +70,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("F3")
     void aFailedForceOfTheFirstSliceLeavesAnEmptyArchive() {
         StreamArchive archive = files.open(root, disk);
         archive.append(slices(run(0, 1, 50)));
@@ -84,7 +81,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("F3")
     void aFailedForceAfterARollIsWrittenAgain() {
         StreamArchive archive = files.open(root, disk);
         fold(archive, run(0, 1, 100));
@@ -105,7 +101,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("R05")
     void everyFileTouchedAndTheDirectoryOfANewOneAreForced() {
         StreamArchive archive = files.open(root, disk);
         fold(archive, run(0, 1, 10));
@@ -122,7 +117,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("R09")
     void aFullDiskRefusesTheSliceAndHeals() {
         StreamArchive archive = files.open(root, disk);
         fold(archive, run(0, 1, 10));
@@ -138,7 +132,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("R04")
     void anArchiveWhoseFolderIsGoneFailsAndGoesOnWhenItIsBack() throws IOException {
         StreamArchive archive = files.open(root, disk);
         fold(archive, run(0, 1, 10));
@@ -157,8 +150,6 @@ class ArchiveFaultIT {
 
     /** As where the volume of an archive is lost for a while: what was taken for gone is used again, and never removed. */
     @Test
-    @Tag("R04")
-    @Tag("R37")
     void filesThatWereAwayAndCameBackAreAllThereAgain() throws IOException {
         List<Event> all = new ArrayList<>(files.days(root, 2, 100));
         StreamArchive archive = files.open(root, disk);
@@ -199,7 +190,6 @@ class ArchiveFaultIT {
 
     /** As where a backup is copied over the newest file of a running server, just between the proof of a fold and its append. */
     @Test
-    @Tag("R37")
     void eventsThatOlderContentsLackAreFoldedAgainWhenTheyComeDuringAFold() {
         for (boolean rolls : List.of(false, true)) {
             Path there = root.resolve("rolls-" + rolls);
@@ -231,7 +221,6 @@ class ArchiveFaultIT {
 
     /** As above, but the copy has passed the end of the file before the append, and the older part of the file only afterwards. */
     @Test
-    @Tag("R37")
     void aHoleBeforeTheSliceIsFoundBeforeItIsPublished() {
         StreamArchive archive = files.open(root, disk);
         List<Event> all = new ArrayList<>(run(0, 1, 130));
@@ -251,8 +240,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("F5")
-    @Tag("R06")
     void aCrashBetweenAnyTwoStepsLeavesEveryEventOnce() {
         StreamArchive archive = files.open(root.resolve("live"));
         List<Event> all = new ArrayList<>();
@@ -289,7 +276,6 @@ class ArchiveFaultIT {
     }
 
     @Test
-    @Tag("R18")
     void largeEventsAreCarriedByteForByte() {
         StreamArchive archive = files.open(root);
         Random random = new Random(18);

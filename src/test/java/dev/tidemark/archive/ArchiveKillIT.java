@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -66,9 +65,6 @@ class ArchiveKillIT {
     }
 
     @Test
-    @Tag("F5")
-    @Tag("R06")
-    @Tag("R32")
     void nothingThatWasPublishedIsLostAndNothingIsThereTwice() throws IOException, InterruptedException {
         Random random = new Random(32);
         Position published = Position.ZERO;

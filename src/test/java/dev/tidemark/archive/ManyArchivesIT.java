@@ -34,7 +34,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,8 +53,6 @@ class ManyArchivesIT {
     }
 
     @Test
-    @Tag("F9")
-    @Tag("R49")
     void streamsShareNothingAndFewAreOpenAtATime() {
         try (Archive archive = new Archive(root, Limits.DEFAULT, new OpenArchives(5), Disk.REAL, () -> 0)) {
             List<StreamArchive> streams = new ArrayList<>();
@@ -128,7 +125,6 @@ class ManyArchivesIT {
     }
 
     @Test
-    @Tag("T10")
     void whatWasNotUsedForAWhileIsClosedWithAMarkerAndOpensAgainAtItsNextUse() {
         try (Archive archive = new Archive(root, Limits.DEFAULT)) {
             StreamRecord idle = record("idle", 1);
@@ -173,7 +169,6 @@ class ManyArchivesIT {
     }
 
     @Test
-    @Tag("F7")
     void readersOnManyThreadsSeeContiguousPagesWhileFoldsRollAndFilesClose() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         ExecutorService threads = Executors.newFixedThreadPool(5);

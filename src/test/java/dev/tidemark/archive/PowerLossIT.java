@@ -78,7 +78,6 @@ class PowerLossIT {
     }
 
     @Test
-    @Tag("F14")
     void aMissingPageOfTheUnforcedPartIsFoundAndNothingIsAppendedBehindIt() {
         Path atForce = root.resolve("forced");
         Path atLoss = root.resolve("lost");
@@ -99,8 +98,6 @@ class PowerLossIT {
     }
 
     @Test
-    @Tag("F14")
-    @Tag("F5")
     void anySubsetOfTheUnforcedPagesLeavesAPrefix() {
         long seed = Seed.value();
         System.out.println("anySubsetOfTheUnforcedPages: -Dtidemark.seed=" + seed);

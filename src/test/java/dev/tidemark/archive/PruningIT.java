@@ -30,12 +30,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Pruned files never look lost, and lost ones never pruned: after a kill between any two steps, and for those who read meanwhile. */
-@Tag("R37")
 class PruningIT {
     private static final int DAYS = 6;
     private static final int EACH = 20;

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,7 +64,6 @@ class StreamRecordsIT {
     }
 
     @Test
-    @Tag("R42")
     void everyNameAndSettingComesBack() throws IOException {
         List<String> names =
                 List.of("quakes", "a/b", "%2e", "Ä日本", "x".repeat(200), "é".repeat(100), "A", "a", ".x", "a b");
@@ -280,7 +278,6 @@ class StreamRecordsIT {
     }
 
     @Test
-    @Tag("R54")
     void aRecordThatCannotBeWrittenIsAnError() throws IOException {
         Files.createDirectories(root);
         Files.writeString(root.resolve("quakes"), "in the way");

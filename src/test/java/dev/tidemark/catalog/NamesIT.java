@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -98,7 +97,6 @@ class NamesIT {
 
     @Test
     @Order(1)
-    @Tag("R42")
     void everyLegalNameIsTheSameStreamOnEveryWay() {
         Api api = SERVER.api();
         for (String name : LEGAL) {
@@ -128,7 +126,6 @@ class NamesIT {
 
     @Test
     @Order(2)
-    @Tag("R42")
     void theCommandLineHasTheSameNames() {
         for (String name : BY_COMMAND) {
             var unused = Command.against(SERVER.url(), "streams", "show", name).succeeded();
@@ -150,7 +147,6 @@ class NamesIT {
 
     @Test
     @Order(3)
-    @Tag("R42")
     void theListingHasEachNameOnceHoweverItIsPaged() {
         for (int limit : new int[] {1, 7, 1_000}) {
             List<String> listed = new ArrayList<>();
@@ -171,7 +167,6 @@ class NamesIT {
 
     @Test
     @Order(4)
-    @Tag("R42")
     void everyIllegalNameIsRefusedEverywhere() {
         for (String name : ILLEGAL) {
             String path = "/v1/streams/" + name;
@@ -204,7 +199,6 @@ class NamesIT {
 
     @Test
     @Order(4)
-    @Tag("R42")
     void whatIsNotEvenAPathIsRefusedToo() {
         for (String name : NOT_EVEN_A_PATH) {
             for (String rest : List.of("", "/tail", "/events", "/seam")) {
@@ -216,7 +210,6 @@ class NamesIT {
 
     @Test
     @Order(4)
-    @Tag("R42")
     void anIllegalNameCanNotBeSubscribedTo() {
         for (String name : List.of(".", "a\0b", "n".repeat(201))) {
             try (Follower follower = Follower.of(SERVER.url(), name, "after=earliest")) {
@@ -231,7 +224,6 @@ class NamesIT {
 
     @Test
     @Order(5)
-    @Tag("R42")
     void otherSpellingsInAPathAreNoOtherStreams() {
         Api api = SERVER.api();
         assertEquals(List.of("1", "2"), api.payloads("/v1/streams/%61/tail"));
@@ -244,8 +236,6 @@ class NamesIT {
 
     @Test
     @Order(6)
-    @Tag("R42")
-    @Tag("F9")
     void eachNameHasOneFolderAndOneLiveLogAndNothingIsOutside() {
         assertEquals(List.of(), SERVER.outside());
         Set<String> folders = new HashSet<>();
@@ -276,7 +266,6 @@ class NamesIT {
 
     @Test
     @Order(7)
-    @Tag("R42")
     void theyAreAllBackAfterARestart() {
         SERVER.killAndRestart();
         for (String name : LEGAL) {

@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,7 +101,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R20")
     void blankLinesAreSkippedAndLineEndsOfAllKindsAreLineEnds() {
         server.answer(this::keep);
         assertEquals(0, run.input("1\r\n\n  \t\r\n2\n\r\n3").at(server, "append", "s"));
@@ -110,7 +108,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R20")
     void anEmptyInputIsZeroEventsWithoutARequest() {
         assertEquals(0, run.input("\n \n").at(server, "append", "s", "-"));
         assertEquals("s: 0 events\n", run.out());
@@ -185,7 +182,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R19")
     void aRefusedLineIsNamedByItsNumberInTheFileAndWhatWasStoredBeforeIsTold() throws IOException {
         server.answer(request -> request.body().contains("bad")
                 ? Answer.problem(
@@ -205,7 +201,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void whatCertainlyWasNotStoredIsSentAgain() throws IOException {
         AtomicInteger busy = new AtomicInteger(3);
         server.answer(request -> busy.getAndDecrement() > 0 ? BUSY : keep(request));
@@ -266,7 +261,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void batchesAreNumberedAndARefusedOneLeavesItsNumberToTheNext() throws IOException {
         server.answer(request -> request.lines().size() > 600
                 ? Answer.problem(413, "\"title\":\"Too large\",\"limit\":\"limits.batch_events\",\"max\":600")
@@ -284,7 +278,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void anUnknownOutcomeAndALostAnswerAreAskedForUnderTheSameNumber() throws IOException {
         AtomicInteger tries = new AtomicInteger();
         server.answer(request -> {
@@ -303,7 +296,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void anAnswerThatNeverComesIsAskedForAgain() throws IOException {
         AtomicInteger tries = new AtomicInteger();
         server.answer(request -> {
@@ -319,7 +311,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void whatStaysUnknownIsNamed() throws IOException {
         server.answer(request -> stored.size() < 2 ? keep(request) : Answer.none());
         AppendRun bounded = bounded(300);
@@ -349,7 +340,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void aRefusalThatSaysThatNothingIsStoredDoesNotSettleAnEarlierTry() throws IOException {
         AtomicInteger tries = new AtomicInteger();
         server.answer(request -> tries.incrementAndGet() == 1 ? Answer.none() : BUSY);
@@ -476,7 +466,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R42")
     void namesAreOnePathSegmentWhateverTheyHold() {
         server.answer(this::keep);
         for (String name : List.of("a/b", "größe", "a b+c", "%2e%2e%2f", "../../x", "@x", "日本")) {

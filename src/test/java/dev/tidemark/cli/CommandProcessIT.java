@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -65,7 +64,6 @@ class CommandProcessIT {
     }
 
     @Test
-    @Tag("R42")
     void aNameBeyondAsciiReachesTheServerInEveryLocale() throws Exception {
         server.answer(request -> Answer.lines("{\"type\":\"end\",\"cursor\":\"c\",\"complete\":true}"));
         for (String locale : List.of("C", "C.UTF-8")) {
@@ -96,7 +94,6 @@ class CommandProcessIT {
     }
 
     @Test
-    @Tag("T14")
     void anInterruptEndsAFollowingTailQuietly() throws Exception {
         server.onStream(stream -> {
             stream.send("hello", "{\"type\":\"hello\",\"cursor\":\"c0\"}");

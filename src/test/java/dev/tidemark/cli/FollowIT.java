@@ -11,11 +11,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code tail -f} against a server that stops, starts, closes and refuses. */
-@Tag("T14")
 class FollowIT {
     private final FakeServer server = new FakeServer();
     private final Run run = new Run();

@@ -29,7 +29,6 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -75,7 +74,6 @@ class MainJobIT {
 
     @Test
     @Order(1)
-    @Tag("F10")
     void theLiveLogKeepsItsWindowAndTheArchiveHasTheRest() {
         await().until(() -> seam().getInteger("live_events") == WINDOW);
         JsonObject seam = seam();
@@ -99,7 +97,6 @@ class MainJobIT {
 
     @Test
     @Order(2)
-    @Tag("F7")
     void readGivesTheFileBackByteForByte() throws IOException {
         assertEquals(
                 sha256(Files.readAllBytes(flights)),
@@ -109,7 +106,6 @@ class MainJobIT {
 
     @Test
     @Order(2)
-    @Tag("F7")
     void readBackwardsGivesTheFileFromItsEnd() {
         List<String> backwards = new ArrayList<>(SERVER.api().payloads("/v1/streams/flights/events?order=desc"));
         java.util.Collections.reverse(backwards);
@@ -118,7 +114,6 @@ class MainJobIT {
 
     @Test
     @Order(2)
-    @Tag("F7")
     void pagesOfJsonGiveTheFileToo() {
         List<String> paged = new ArrayList<>();
         String after = "";
@@ -138,8 +133,6 @@ class MainJobIT {
 
     @Test
     @Order(2)
-    @Tag("T1")
-    @Tag("T2")
     void tailsAreExactInMemoryOverTheSeamAndDeep() {
         Api api = SERVER.api();
         for (int n : new int[] {1, 10, WINDOW - 1, WINDOW, WINDOW + 1, 1_500, 10_000}) {
@@ -155,7 +148,6 @@ class MainJobIT {
 
     @Test
     @Order(2)
-    @Tag("T14")
     void oneCommandPrintsTheLastN() {
         List<String> last =
                 command("tail", "flights", "-n", "10", "--output", "data").lines();
@@ -186,7 +178,6 @@ class MainJobIT {
 
     @Test
     @Order(3)
-    @Tag("F7")
     void aSubscriberFromTheEarliestGetsAllThenIsCaughtUpThenWhatComes() {
         try (Follower follower = Follower.of(SERVER.url(), "flights", "after=earliest")) {
             JsonObject caughtUp = follower.await("caught_up");
@@ -213,7 +204,6 @@ class MainJobIT {
 
     @Test
     @Order(4)
-    @Tag("T14")
     void tailFollowsWhatComes() throws IOException {
         List<String> words = List.of("tail", "flights", "--url", SERVER.url(), "-n", "1", "-f", "--output", "data");
         Process tail = new ProcessBuilder(Command.command(words)).start();
@@ -265,7 +255,6 @@ class MainJobIT {
 
     @Test
     @Order(6)
-    @Tag("T2")
     void anEmptyStreamHasAnEmptyTail() {
         assertEquals(201, SERVER.api().put("empty", "{}").status());
         for (String n : List.of("0", "10", "10000")) {
@@ -281,7 +270,6 @@ class MainJobIT {
 
     @Test
     @Order(7)
-    @Tag("T16")
     void readingNeedsNoWriterAndWritingNoReader() throws IOException {
         List<String> written = SERVER.api().payloads("/v1/streams/flights/events");
         SERVER.stopAndRestart();

@@ -17,7 +17,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code read}, {@code tail} without {@code -f} and {@code streams} against scripted answers. */
@@ -37,7 +36,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("T14")
     void tailPrintsTheLastEventsAsTheyCame() {
         server.answer(request -> Answer.lines(event(1, "\"data\":{\"a\":1}"), event(2, "\"data\":2"), END));
         assertEquals(0, run.at(server, "tail", "a/b", "-n", "2", "--view", "sealed"));
@@ -49,7 +47,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("T14")
     void tailTakesTenByDefault() {
         server.answer(request -> Answer.lines(END));
         assertEquals(0, run.at(server, "tail", "s"));
@@ -58,8 +55,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("R24")
-    @Tag("R25")
     void dataIsExactlyWhatWasSent() {
         List<String> payloads = List.of(
                 "9007199254740993",
@@ -82,7 +77,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("R26")
     void textAndBytesAreDecoded() {
         byte[] bytes = {(byte) 0xc3, 0x28, 0x00, (byte) 0xff};
         server.answer(request -> Answer.lines(

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Command lines that are wrong: exit code 2, one line, nothing done. */
 class UsageTest {
     @ParameterizedTest
-    @Tag("T14")
     @CsvSource(delimiter = '|', textBlock = """
         bogus                                  | there is no command 'bogus'; see 'tidemark --help'
         tial s                                 | there is no command 'tial'; did you mean tail?

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SIGTERM to the built server. */
-@Tag("T12")
 @Tag("failure-12")
 class CleanStopIT {
     private static final String STREAM = "flights";

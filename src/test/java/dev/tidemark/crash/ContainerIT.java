@@ -20,7 +20,6 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The server as process 1 of a container: each start has the process id that the one before had, and what it left behind. A kill takes
  * the child Redis with it.
  */
-@Tag("R32")
 @Nightly
 class ContainerIT {
     private static final String STREAM = "flights";

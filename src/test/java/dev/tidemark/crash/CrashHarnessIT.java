@@ -19,11 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * fold; with a table at the end. How many rounds: system property {@code tidemark.rounds}; from which seed: {@code tidemark.seed}. The seed decides
  * the faults, their order, points, passages and pauses, and what writers send; what the processes are doing at that moment it can't.
  */
-@Tag("R06")
-@Tag("R31")
-@Tag("F4")
-@Tag("F5")
-@Tag("T13")
 @Tag("failure-1")
 @FreshJvms
 class CrashHarnessIT {

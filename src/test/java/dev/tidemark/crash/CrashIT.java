@@ -33,9 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The built server and its Redis, killed with SIGKILL at random moments under load, with folds and trims running. How often: system
  * property {@code tidemark.rounds}; from which seed: {@code tidemark.seed}.
  */
-@Tag("F4")
-@Tag("F5")
-@Tag("T13")
 @Tag("failure-1")
 class CrashIT {
     private static final int ROUNDS = Integer.getInteger("tidemark.rounds", 2);

@@ -28,11 +28,9 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client's requests are decoded only while the client takes its answers. */
-@Tag("R53")
 class BackPressureTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final ConnectionMemory memory = new ConnectionMemory(1 << 20, () -> Long.MAX_VALUE, Clock.system());

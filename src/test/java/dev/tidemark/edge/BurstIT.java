@@ -28,7 +28,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -74,7 +73,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R14")
     void ofAThousandParallelAppendsExactlyTheAcknowledgedOnesAreStored() {
         Api api = api();
         Map<Integer, Answers> answers = new HashMap<>();
@@ -98,7 +96,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R14")
     void whatIsTooMuchForOneStreamIsRefusedAndTheRestIsStoredOnce() {
         Api api = api();
         List<CompletableFuture<Api.Answer>> asked = new ArrayList<>();
@@ -131,7 +128,6 @@ class BurstIT {
     // ---- compressed bodies
 
     @Test
-    @Tag("R52")
     void gzipIsDecoded() throws IOException {
         assertEquals(201, encoded("gzip", "application/json", gzip("{\"a\":1}")).status());
         assertEquals(2, encoded("gzip", NDJSON, gzip("1\n2\n")).json().getInteger("count"));
@@ -142,7 +138,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R52")
     void aBombIsRefusedAndTakesNoMemory() throws IOException {
         byte[] bomb = gzip(new byte[60 << 20]);
         assertTrue(bomb.length < 100_000);
@@ -164,7 +159,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R52")
     void whatIsNoGzipIsRefused() throws IOException {
         byte[] whole = gzip("{\"a\":1}".repeat(100));
         byte[] trailing = Arrays.copyOf(whole, whole.length + 3);
@@ -181,7 +175,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R52")
     void otherAndSeveralEncodingsAreRefused() throws IOException {
         for (String encoding :
                 List.of("br", "deflate", "zstd", "gzip, gzip", "gzip, br", "identity, gzip", "rubbish")) {
@@ -196,7 +189,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R52")
     void webSocketsAreNotCompressedSoNothingCanSwellThere() {
         String answer = api().rawUpgrade(
                         Api.stream("packed") + "/subscribe",
@@ -250,7 +242,6 @@ class BurstIT {
     }
 
     @Test
-    @Tag("R19")
     void aRedisThatDiesBetweenTheLinesLeavesAllOfABatchOrNothing() throws Exception {
         Told told = Told.nothing();
         AtomicInteger next = new AtomicInteger();

@@ -8,11 +8,9 @@ import dev.tidemark.event.FakeClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Sizes are KiB, and the process has taken as much as the connections say unless a test says otherwise. */
-@Tag("R53")
 class ConnectionMemoryTest {
     private static final long KIB = 1 << 10;
 

@@ -17,12 +17,10 @@ import java.net.SocketException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Careless and hostile HTTP against the whole server, with its default limits but for the times that a head and a body may take. */
-@Tag("R53")
 class HttpMannersIT {
     private static final String POST = "POST /v1/streams/manners/events HTTP/1.1\r\nHost: localhost\r\n";
     private static final int BODY_MAX = 16 << 20;

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Connections on which nothing happens for long, and peers that are gone. {@code -Dtidemark.quiet=full} takes nginx and the server with
  * their defaults, for five minutes; the build takes shorter times in the same proportion.
  */
-@Tag("R38")
 @Tag("failure-10")
 class QuietPeersIT {
     private static final boolean FULL = "full".equals(System.getProperty("tidemark.quiet"));

@@ -18,12 +18,10 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What clients send that they shouldn't hurts nobody but them: another subscriber gets every event, and the log stays clean. */
-@Tag("R39")
 class SocketRubbishIT {
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());

@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.http.HttpOptions;
 import java.util.function.LongPredicate;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With default times: a look every 2.5 s, lost after 20 s. */
-@Tag("R38")
 class TcpLivenessTest {
     private static final long TICK_MS = 100;
     private static final long UNTIL_MS = 600_000;

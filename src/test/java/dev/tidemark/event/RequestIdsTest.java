@@ -12,10 +12,8 @@ import dev.tidemark.support.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R28")
 class RequestIdsTest {
     private static final long MS = 1_764_440_000_000L;
 

@@ -27,13 +27,11 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Audits of one stream: keeper, fold and archive as they are, a fake live log, a fake clock. */
-@Tag("T18")
 class AuditTest {
     private static final Map<Setting, Long> KEEP_3 = Map.of(Setting.LIVE_MAX_EVENTS, 3L, Setting.CHUNK_MAX_EVENTS, 10L);
     private static final long SECOND_LOOK_MS = 500;

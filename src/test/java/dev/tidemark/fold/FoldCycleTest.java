@@ -17,7 +17,6 @@ import dev.tidemark.support.Seed;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -28,7 +27,6 @@ class FoldCycleTest {
     private final FoldWorld world = new FoldWorld(KEEP_3);
 
     @Test
-    @Tag("F1")
     void aFoldMovesWhatIsSealedAndTrimsToTheWindow() {
         succeeded(world.keeper.append(10));
         world.sealAndRun();
@@ -38,7 +36,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F1")
     void aStreamThatGetsAWindowDuringAFoldIsFoldedOn() {
         succeeded(world.keeper.append(10));
         world.sealAndRun();
@@ -51,7 +48,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F2")
     void nothingSealedIsNothingToDo() {
         succeeded(world.keeper.append(2));
         succeeded(world.run());
@@ -61,7 +57,6 @@ class FoldCycleTest {
     }
 
     @ParameterizedTest
-    @Tag("F3")
     @EnumSource(
             value = ArchiveException.Kind.class,
             names = {"DISK_FULL", "IO"})
@@ -82,7 +77,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F3")
     void aFailedForceTrimsNothingAndWhatItLostIsWrittenAgain() {
         succeeded(world.keeper.append(10));
         world.keeper.seal();
@@ -95,7 +89,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F6")
     void whatArrivesDuringAFoldIsNeverTrimmedUnfolded() {
         appendsArriveBetweenFoldAndTrim(world);
         assertEquals(numbers(1, 7), world.archived());
@@ -116,7 +109,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F6")
     void aMutantThatTrimsByTheWindowLosesEventsAndIsCaught() {
         FoldWorld mutant = new FoldWorld(
                 Map.of(Setting.LIVE_MAX_EVENTS, 1L, Setting.CHUNK_MAX_EVENTS, 10L),
@@ -125,14 +117,12 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F11")
     void aMutantThatTrimsBeforeItFoldsLosesEventsAndIsCaught() {
         FoldWorld mutant = new FoldWorld(KEEP_3, FoldWorld.Mutant.TRIMS_BEFORE_IT_FOLDS);
         assertTrue(losesEvents(mutant), "a trim before the fold must show in what is stored");
     }
 
     @Test
-    @Tag("F11")
     void theRealCycleLosesNothingWhereTheMutantsDo() {
         assertTrue(!losesEvents(new FoldWorld(KEEP_3)));
         assertTrue(!losesEvents(new FoldWorld(Map.of(Setting.LIVE_MAX_EVENTS, 1L, Setting.CHUNK_MAX_EVENTS, 10L))));
@@ -159,7 +149,6 @@ class FoldCycleTest {
     }
 
     @ParameterizedTest
-    @Tag("F5")
     @EnumSource(
             value = Command.class,
             names = {"COPY_SEAM", "TRIM", "RANGE"})
@@ -179,7 +168,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F8")
     void theSeamIsCopiedToRedis() {
         succeeded(world.keeper.append(10));
         world.sealAndRun();
@@ -189,8 +177,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F4")
-    @Tag("F5")
     void afterAKillAtAnyStepEveryEventIsThereOnceAndWHasNotGoneBack() {
         long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
@@ -220,7 +206,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("T13")
     void whatADeadProcessLeftInRedisIsFolded() {
         succeeded(world.keeper.append(2_500));
         world.killAndRestart(0);
@@ -308,7 +293,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("R27")
     void aBacklogMeetsItsBoundAfterARestart() {
         FoldWorld backlog = new FoldWorld(Map.of(Setting.LIVE_MAX_EVENTS, 10L, Setting.TAIL_CAPACITY, 5L));
         succeeded(backlog.keeper.append(6_000));
@@ -319,7 +303,6 @@ class FoldCycleTest {
     }
 
     @Test
-    @Tag("F10")
     void ageAndBytesTrimTooButNeverAboveW() {
         FoldWorld aged = new FoldWorld(Map.of(Setting.LIVE_MAX_AGE, 60_000L, Setting.LIVE_MAX_BYTES, 50L));
         for (int i = 0; i < 50; i++) {

@@ -46,7 +46,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,7 +57,6 @@ class FoldWorkersTest {
     Path folder;
 
     @Test
-    @Tag("R49")
     void manyStreamsThatWaitedForOneAreFoldedOneAfterTheOther() throws Exception {
         FakeLiveLog liveLog = new FakeLiveLog();
         Map<StreamId, ArchiveAppender> archives = new ConcurrentHashMap<>();

@@ -24,25 +24,12 @@ import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The whole pipeline under seeded faults; any number of seeds with {@code -Dtidemark.seeds=N}, one with {@code -Dtidemark.seed=S}. */
-@Tag("F3")
-@Tag("F4")
-@Tag("F5")
-@Tag("F6")
-@Tag("F15")
-@Tag("T5")
-@Tag("T6")
-@Tag("T7")
-@Tag("T11")
-@Tag("T13")
-@Tag("R04")
-@Tag("R06")
 @Slow
 class PipelineSimulationTest {
     @Test
@@ -68,7 +55,6 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Tag("F11")
     @PlantedBug
     void aTrimBeforeTheFoldIsFound() {
         Simulation.assertFound("a trim that doesn't heed W", seed -> new PipelineSimulation(seed) {
@@ -120,7 +106,6 @@ class PipelineSimulationTest {
     }
 
     @Test
-    @Tag("F15")
     @PlantedBug
     void aMissingFenceIsFound() {
         Simulation.assertFound("no fence", seed -> {

@@ -17,10 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R28")
 class ProducerCheckpointsTest {
     private static final long DAY_MS = 86_400_000;
 
@@ -183,7 +181,6 @@ class ProducerCheckpointsTest {
     }
 
     @Test
-    @Tag("T13")
     void aDuplicateIsKnownAfterFoldTrimCheckpointAndKill() {
         Appends.Appended first = append(0);
         succeeded(world.keeper.append(10_000));

@@ -25,11 +25,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What dead processes left is found by asking Redis a little, and nothing else is opened. */
-@Tag("T11")
 class StartupFoldsTest {
     private final FakeClock clock = FakeClock.atStart();
     private final FakeLiveLog liveLog = new FakeLiveLog();
@@ -147,7 +145,6 @@ class StartupFoldsTest {
     }
 
     @Test
-    @Tag("F9")
     void aSeamOfAnotherStreamOrGenerationIsNoHint() {
         FixedStream reborn = stream("reborn", 2, 0, Map.of());
         StreamId before = new StreamId(reborn.id().name(), new Generation(6));

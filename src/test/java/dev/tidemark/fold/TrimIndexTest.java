@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Position;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TrimIndexTest {
@@ -19,7 +18,6 @@ class TrimIndexTest {
     }
 
     @Test
-    @Tag("F10")
     void whatIsBehindABoundOfBytesIsNeverMoreThanIt() {
         TrimIndex spans = ofTen(10);
         assertNull(spans.beyondBytes(1_000));
@@ -38,7 +36,6 @@ class TrimIndexTest {
     }
 
     @Test
-    @Tag("F10")
     void aMarkerWithoutBytesStandsForEverythingBelowIt() {
         TrimIndex spans = ofTen(3);
         spans.addOldest(new Position(0, 5), 5, 0);

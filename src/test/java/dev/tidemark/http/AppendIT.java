@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Appends over HTTP: answers, bodies, and the manners of HTTP. */
@@ -97,7 +96,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R52")
     void handsOnHeadersAndCompressedBytesAsTheyCame() throws Exception {
         byte[] body = new byte[3_000];
         new Random(52).nextBytes(body);
@@ -124,7 +122,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R20")
     void passesBodiesByteForByteWhateverTheirLineEnds() throws Exception {
         String body = "{\"a\":1}\r\n\r\n{\"a\":2}\n\n{\"a\":3}";
         assertEquals(201, edge.raw(sized(body)).status());
@@ -133,7 +130,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R20")
     void anEmptyBodyReachesIngestAndIsRefusedThere() throws Exception {
         var answer = edge.raw(post("Content-Length: 0\r\n", ""));
         assertEquals(400, answer.status());
@@ -143,7 +139,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R19")
     void aRefusedBatchSaysWhichLineAndThatNothingWasStored() throws Exception {
         edge.ingest.answer = r -> Future.failedFuture(new Problem(Problem.Kind.BAD_BODY, "line 4 isn't JSON")
                 .with("line", 4)
@@ -186,7 +181,6 @@ class AppendIT {
     // ---- R53: manners
 
     @Test
-    @Tag("R53")
     void expectContinueIsAnsweredAtOnce() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Content-Length: 7\r\nExpect: 100-continue\r\n", ""));
@@ -197,7 +191,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void expectContinueOfTooMuchIs413AtOnceAndEndsTheConnection() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Content-Length: 300000\r\nExpect: 100-continue\r\n", ""));
@@ -212,7 +205,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void anotherExpectationIs417() throws Exception {
         assertEquals(
                 417,
@@ -220,7 +212,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void tooMuchIs413AsSoonAsTheLengthSaysSo() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Content-Length: 10000000\r\n", "{"));
@@ -229,7 +220,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void chunkedTooMuchIs413AsSoonAsItHasCome() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Transfer-Encoding: chunked\r\n", ""));
@@ -245,7 +235,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void aLargeUploadThatIsRefusedStillGetsToSeeTheAnswer() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Content-Length: 4000000\r\n", ""));
@@ -255,7 +244,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void exactlyTheLimitIsTaken() throws Exception {
         int max = EdgeFixture.SMALL.bodyBytesMax();
         assertEquals(201, edge.raw(sized("x".repeat(max))).status());
@@ -264,7 +252,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void bothLengthsAreOneRequestAndNeverTwo() throws Exception {
         try (RawClient raw = edge.raw()) {
             String body = "7\r\n{\"a\":1}\r\n0\r\n\r\n";
@@ -282,7 +269,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void oddTransferCodingsAndLengthsAreRefused() throws Exception {
         assertEquals(
                 501,
@@ -298,7 +284,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void aBrokenChunkEndsTheConnectionAndStoresNothing() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(post("Transfer-Encoding: chunked\r\n", "7\r\n{\"a\":1}\r\nzz\r\n"));
@@ -310,7 +295,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void aSlowBodyIsEndedWithinTheBound() throws Exception {
         long begun = System.nanoTime();
         try (RawClient raw = edge.raw()) {
@@ -324,7 +308,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void aSlowHeadIsEndedWithinTheBound() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send("POST /v1/streams/s/events HTTP/1.1\r\nHost: loc");
@@ -334,7 +317,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void endlessControlCharactersAreEndedWithinTheBound() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(new byte[100_000]);
@@ -347,7 +329,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void pipelinedAppendsAreStoredAndAnsweredInOrder() throws Exception {
         edge.ingest.answer = this::later;
         try (RawClient raw = edge.raw()) {
@@ -376,7 +357,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void longUrlsAndHeadersHaveTheirOwnStatus() throws Exception {
         var url = edge.get("/v1/streams/" + "x".repeat(5_000) + "/tail");
         assertEquals(414, url.status());
@@ -389,7 +369,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R53")
     void theConnectionGoesOnAfterRefusalsWithSmallBodies() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send("POST /v1/streams/s/nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 5\r\n\r\nhello");
@@ -410,7 +389,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void handsOnTheHeadersOfProducersAndTellsConnectionsApart() throws Exception {
         String headers = "Producer-Id: p 1\r\nProducer-Epoch: 2\r\nProducer-Seq: 3\r\nContent-Length: 1\r\n";
         try (RawClient raw = edge.raw()) {
@@ -427,7 +405,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void aHeaderOfProducersThatIsGivenTwiceIsRefused() throws Exception {
         for (String header : List.of("Producer-Id", "Producer-Epoch", "Producer-Seq", "Idempotency-Key")) {
             String twice = header + ": 1\r\n" + header + ": 1\r\nContent-Length: 1\r\n";
@@ -437,7 +414,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void refusalsOfProducersHaveTheStatusOfTheContract() throws Exception {
         Map<Problem.Kind, Integer> statuses = Map.of(
                 Problem.Kind.PRODUCER_FENCED, 403,
@@ -459,7 +435,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void aGapSaysWhatIsExpectedInTheProblemAndInAHeader() throws Exception {
         edge.ingest.answer =
                 r -> Future.failedFuture(new Problem(Problem.Kind.SEQ_GAP, "a gap").with("expected_seq", 17L));
@@ -469,7 +444,6 @@ class AppendIT {
     }
 
     @Test
-    @Tag("R28")
     void aDuplicateWhoseIdsAreNotAllRememberedListsNone() throws Exception {
         FakeStream stream = edge.reads.stream("s").withNumbers(3, 3);
         AppendResult all = FakeIngest.stored(stream, 3, true, "live", true);

@@ -30,7 +30,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Following over WebSocket and as an event stream. */
@@ -121,7 +120,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R46")
     void badParametersAreSaidOnTheSocketWithTheirCode() throws Exception {
         edge.reads.stream("s");
         for (String bad : List.of(
@@ -151,7 +149,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R42")
     void badNamesAreSaidOnTheSocketToo() throws Exception {
         for (String bad : List.of("..", "%2e", "a%00b", "%ff", "", "x".repeat(201))) {
             try (RawWebSocket socket = new RawWebSocket(edge.port, "/v1/streams/" + bad + "/subscribe").open()) {
@@ -193,7 +190,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R18")
     void eventsOfAnySizeArriveByteForByte() throws Exception {
         FakeStream stream = edge.reads.stream("s");
         List<Integer> sizes = List.of(1, 60, 125, 126, 60_000, 65_500, 70_000, 300_000, 1 << 20);
@@ -285,7 +281,6 @@ class FollowIT {
     // ---- R39: rubbish
 
     @Test
-    @Tag("R39")
     void whatIsNotUnderstoodIsAnsweredOnThatSocketAndItStays() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("1");
         try (RawWebSocket socket = follow("");
@@ -320,7 +315,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R39")
     void fragmentsWithAPingBetweenAreOneMessage() throws Exception {
         edge.reads.stream("s");
         try (RawWebSocket socket = follow("")) {
@@ -337,7 +331,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R39")
     void whatCanNotBeTakenClosesThatSocketWithItsCode() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("1");
         try (RawWebSocket other = follow("")) {
@@ -375,7 +368,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R39")
     void aFloodOfRubbishIsEnded() throws Exception {
         edge.reads.stream("s");
         assertEquals(1008, codeAfter(s -> {
@@ -405,7 +397,6 @@ class FollowIT {
     // ---- slow and silent
 
     @Test
-    @Tag("R12")
     void aSlowFollowerIsNotWritableUntilItHasTakenEnough() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("\"" + "x".repeat(60_000) + "\"");
         try (RawWebSocket socket = follow("")) {
@@ -453,7 +444,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R38")
     void aPeerThatDoesNotAnswerPingsIsClosedAndOneThatDoesIsNot() throws Exception {
         try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused()) {
             quick.reads.stream("s");
@@ -484,7 +474,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R38")
     void aSlowReaderIsAliveAsLongAsItsMachineAnswers() throws Exception {
         try (EdgeFixture quick = new EdgeFixture(EdgeFixture.options(EdgeFixture.SMALL, EdgeFixture.SHORT)).paused()) {
             FakeStream stream = quick.reads.stream("s").with("\"" + "x".repeat(60_000) + "\"");
@@ -511,7 +500,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R12")
     void whoTakesItsEventsSlowlyStillGetsToSeeWhyItIsClosed() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("\"" + "x".repeat(60_000) + "\"");
         try (RawWebSocket socket = follow("")) {
@@ -532,7 +520,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R12")
     void whoTakesNothingIsClosedWithinABound() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("\"" + "x".repeat(60_000) + "\"");
         try (RawWebSocket socket = follow("")) {
@@ -581,7 +568,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R50")
     void whoComesWhileItStopsIsToldToComeAgainAtATimeOfItsOwn() throws Exception {
         edge.reads.stream("s").with("1");
         // It doesn't answer its close frame, and keeps the server waiting.
@@ -724,7 +710,6 @@ class FollowIT {
     }
 
     @Test
-    @Tag("R18")
     void theJdksClientFollows() throws Exception {
         FakeStream stream = edge.reads.stream("s").with("\"" + "é".repeat(150_000) + "\"");
         BlockingQueue<String> messages = new LinkedBlockingQueue<>();

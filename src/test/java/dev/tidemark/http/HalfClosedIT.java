@@ -11,11 +11,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client may close its sending side behind its last request, as {@code nc -N} does, and still gets every answer. */
-@Tag("R53")
 class HalfClosedIT {
     private static final String NDJSON = "Accept: application/x-ndjson";
 

@@ -33,11 +33,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One client can't hurt another: bounds that hold whatever clients do. */
-@Tag("R53")
 class HardeningIT {
     private static final int BODIES_MAX = 300 << 10;
     private static final int CONNECTIONS_MAX = 20;
@@ -335,7 +333,6 @@ class HardeningIT {
     }
 
     @Test
-    @Tag("R12")
     void aClientThatTakesNothingOfItsAnswerIsCutOff() throws Exception {
         String[] payloads = new String[2_000];
         Arrays.fill(payloads, "\"" + "y".repeat(60_000) + "\"");

@@ -9,12 +9,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Other web pages and names that lead here. */
-@Tag("R51")
 class OriginIT {
     private final EdgeFixture edge = new EdgeFixture(EdgeFixture.options(
             EdgeFixture.SMALL,

@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tails, ranges and single events over HTTP. */
@@ -56,7 +55,6 @@ class ReadIT {
     // ---- tail
 
     @Test
-    @Tag("T1")
     void tailGivesTheLastOldestFirstWithTheirBytes() throws Exception {
         edge.reads.stream("s").with("{\"a\" :\t1}", "[\n 1,\r\n 2 ]", "\"\\u00e9 é\"", "1.0e+2");
         var answer = edge.get("/v1/streams/s/tail?n=3");
@@ -75,7 +73,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("R46")
     void tailsNumberIsPlainDigitsOrRefusedByName() throws Exception {
         edge.reads.stream("s").withNumbers(25, 4);
         Map<String, Integer> good =
@@ -364,7 +361,6 @@ class ReadIT {
     }
 
     @Test
-    @Tag("F12")
     void timesAreMillisecondsHoweverTheyAreWritten() throws Exception {
         edge.reads.stream("s").withNumbers(1, 1);
         Map<String, Long> written = Map.of(
@@ -441,7 +437,6 @@ class ReadIT {
     // ---- one event
 
     @Test
-    @Tag("T1")
     void oneEventComesWithItsExactBytesAndType() throws Exception {
         byte[] bytes = new byte[2_000];
         new Random(1).nextBytes(bytes);

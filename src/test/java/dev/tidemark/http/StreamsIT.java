@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Streams, names, paths, methods, health. */
@@ -179,7 +178,6 @@ class StreamsIT {
     // ---- R42: names
 
     @Test
-    @Tag("R42")
     void legalNamesRoundTripThroughEveryEndpoint() throws Exception {
         Map<String, String> encoded = Map.ofEntries(
                 Map.entry("a+b", "a+b"),
@@ -230,7 +228,6 @@ class StreamsIT {
     }
 
     @Test
-    @Tag("R42")
     void rawBytesThatAreUtf8AreTheSameName() throws Exception {
         try (RawClient raw = edge.raw()) {
             raw.send(EdgeFixture.head("PUT /v1/streams/café/tail".replace("/tail", ""))
@@ -240,7 +237,6 @@ class StreamsIT {
     }
 
     @Test
-    @Tag("R42")
     void allOtherNamesAreRefusedAtFirstUse() throws Exception {
         List<String> bad = List.of(
                 "..",
@@ -284,7 +280,6 @@ class StreamsIT {
     }
 
     @Test
-    @Tag("R42")
     void pathsMatchByteForByte() throws Exception {
         edge.reads.stream("s").with("1");
         Map<String, Integer> statuses = Map.ofEntries(

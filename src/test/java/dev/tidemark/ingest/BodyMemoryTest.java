@@ -7,11 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.FakeClock;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The fake clock moves by whole milliseconds; sizes are KiB. */
-@Tag("R53")
 class BodyMemoryTest {
     private static final int KIB = 1 << 10;
 

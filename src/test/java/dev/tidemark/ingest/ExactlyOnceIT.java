@@ -30,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,8 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Four producers send 50,000 events through a proxy that loses answers and delivers requests late, and the server is killed five times
  * meanwhile: each event is stored once, and each producer's in their order.
  */
-@Tag("R28")
-@Tag("T13")
 @Nightly
 class ExactlyOnceIT {
     private static final long SEED = Seed.value();

@@ -10,10 +10,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R53")
 class LargeRequestQueueTest {
     private final LargeRequestQueue turns = new LargeRequestQueue();
     private final List<String> begun = new ArrayList<>();

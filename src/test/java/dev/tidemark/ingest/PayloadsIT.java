@@ -18,7 +18,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -101,7 +100,6 @@ class PayloadsIT {
     // ---- sizes
 
     @Test
-    @Tag("R18")
     void largeEventsUpToTheLimitPassOnEveryWay() {
         try (Follower follower = subscribed("large")) {
             List<Sent> sent = new ArrayList<>();
@@ -115,7 +113,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R18")
     void aByteMoreThanTheLimitIsRefusedAtTheDoor() {
         Api api = SERVER.api();
         List<Api.Answer> answers = List.of(
@@ -132,7 +129,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R18")
     void oneOversizedEventAmongAThousandIsNamedAndNothingStored() {
         List<String> lines = new ArrayList<>();
         for (int i = 1; i <= 1_000; i++) {
@@ -180,7 +176,6 @@ class PayloadsIT {
     // ---- lines
 
     @Test
-    @Tag("R19")
     void aBadLineRefusesTheWholeBatchHoweverOftenItIsSent() {
         List<String> lines = List.of("{\"i\":1}", "{\"i\":2}", "{\"i\":3}", "{\"i\":", "{\"i\":5}");
         for (int i = 0; i < 2; i++) {
@@ -198,7 +193,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R20")
     void lineEndsAndBlankLinesOfEveryEditorAreTaken() {
         Api api = SERVER.api();
         assertEquals(3, count(api.append("ends", NDJSON, utf8("{\"i\":1}\r\n{\"i\":2}\r\n{\"i\":3}\r\n\r\n"))));
@@ -216,7 +210,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R20")
     void bodiesWithNothingInThemAreRefused() {
         for (String body : List.of("", "\n", "\r\n\r\n  \n")) {
             Api.Answer answer = SERVER.api().append("nothing", NDJSON, utf8(body));
@@ -228,7 +221,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R20")
     void errorsCountPhysicalLines() {
         Api.Answer answer = SERVER.api().append("lines", NDJSON, utf8("\r\n{\"i\":1}\r\n\r\n\n{\"i\":2]\n"));
         assertEquals(400, answer.status());
@@ -244,7 +236,6 @@ class PayloadsIT {
     // ---- JSON that others spoil
 
     @Test
-    @Tag("R24")
     void numbersComeBackByteForByte() {
         List<String> numbers = List.of(
                 "9007199254740993",
@@ -264,7 +255,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R24")
     void whatIsNoNumberIsRefused() {
         for (String bad : List.of("NaN", "Infinity", "-Infinity", "{\"a\":NaN}", "01", "1.", ".5", "+1", "0x1", "1e")) {
             assertEquals(400, SERVER.api().append("no-number", JSON, utf8(bad)).status(), bad);
@@ -285,7 +275,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R25")
     void repeatedEmptyAndSystemNamesStayAsTheyAre() {
         List<String> objects = List.of(
                 "{\"a\":1,\"a\":2}",
@@ -338,7 +327,6 @@ class PayloadsIT {
     // ---- bytes that are not text
 
     @Test
-    @Tag("R26")
     void bytesThatAreNotTextComeBackExactly() {
         try (Follower follower = subscribed("bytes")) {
             List<Sent> sent = new ArrayList<>();
@@ -360,7 +348,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R26")
     void invalidUtf8InJsonIsRefusedWithItsLine() {
         byte[][] bad = {
             {'"', (byte) 0xc3, 0x28, '"'},
@@ -382,7 +369,6 @@ class PayloadsIT {
     }
 
     @Test
-    @Tag("R26")
     void aLoneSurrogateEscapeIsNeverReplaced() {
         String value = "{\"s\":\"\\ud800 \\uDFFF \\u0000\"}";
         Api.Answer stored = SERVER.api().append("surrogate", JSON, utf8(value));

@@ -4,12 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.Producer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PlacementTest {
     @Test
-    @Tag("R28")
     void aWriterGoesToTheSameStripeInEveryProcess() {
         // What is remembered of a producer lies in its stripe: these must never change.
         assertEquals(2, StreamWriter.stripeOf(new Producer("sensor-1", 0, 0), "", 4));

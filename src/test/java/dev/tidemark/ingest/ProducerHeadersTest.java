@@ -8,13 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.id.Problem;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("R28")
 class ProducerHeadersTest {
     private static void assertRefused(ProducerHeaders headers, String parameter) {
         Problem problem = assertThrows(Problem.class, headers::producer);

@@ -20,12 +20,10 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Producers and idempotency keys as a client sees them, through folds, trims, kills and restarts. */
-@Tag("R28")
 @Nightly
 class ProducersIT {
     private static final String STREAM = "payments";
@@ -145,7 +143,6 @@ class ProducersIT {
     }
 
     @Test
-    @Tag("R19")
     void aBatchThatIsBadUsesUpNoNumberAndNoKey() {
         start();
         Api.Answer bad = produce(0, 0, "1\n2\n3\n{bad\n5\n");
@@ -211,7 +208,6 @@ class ProducersIT {
     }
 
     @Test
-    @Tag("T13")
     void repetitionsAreKnownAfterAKillOfTheServer() {
         repetitionsAreKnownAfter(() -> {
             server().kill();
@@ -239,7 +235,6 @@ class ProducersIT {
     }
 
     @Test
-    @Tag("T13")
     void repetitionsAreKnownAfterAKillOfBoth() {
         repetitionsAreKnownAfter(() -> {
             server().kill();

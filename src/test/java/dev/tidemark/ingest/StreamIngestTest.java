@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -144,7 +143,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("T16")
     void writingNeedsNothingOfTheReadSide() {
         AppendResult result = done(request(NDJSON, "{\"a\":1}\n{\"a\":2}\n"));
         assertEquals(List.of("{\"a\":1}", "{\"a\":2}"), stored());
@@ -159,7 +157,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R19")
     void aBadLineStoresNothingAndMakesNoStreamHoweverOftenItIsSent() {
         AppendRequest bad = request(NDJSON, "1\n2\n3\nfour\n5\n");
         for (int attempt = 0; attempt < 2; attempt++) {
@@ -172,7 +169,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R19")
     void whatTheKeeperSaysOfAFailedAppendReachesTheWriter() {
         keeper.failure = Problem.unavailable(Problem.Stored.UNKNOWN, "Redis is away");
         assertSame(keeper.failure, refusal(request(NDJSON, "1\n2\n")));
@@ -207,7 +203,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R52")
     void unpacksLargeGzipOnAWorkerAndSmallInline() throws IOException {
         done(gzipped(GunzipTest.gzip("1\n2\n".getBytes(StandardCharsets.UTF_8))));
         assertEquals(List.of("1", "2"), stored());
@@ -221,7 +216,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R53")
     void whatABodyUnpacksToBelongsToItsRequest() throws IOException {
         BodyMemory memory = new BodyMemory(1 << 20, Clock.system());
         byte[] packed = GunzipTest.gzip(("1" + "\n".repeat(700_000)).getBytes(StandardCharsets.UTF_8));
@@ -235,7 +229,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R52")
     void aPackedBodyOfSeveralMembersIsWholeThoughItsEndNamesOnlyTheLast() throws IOException {
         ByteArrayOutputStream packed = new ByteArrayOutputStream();
         packed.writeBytes(GunzipTest.gzip(("1" + "\n".repeat(100_000)).getBytes(StandardCharsets.UTF_8)));
@@ -257,7 +250,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R26")
     void aByteOrderMarkIsNoPartOfText() {
         String mark = "\ufeff";
         done(request("application/json", mark + " {\"a\":1}"));
@@ -319,7 +311,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R52")
     void refusesBombsAndDamagedBodies() throws IOException {
         Problem bomb = refusal(gzipped(GunzipTest.gzip(new byte[60 << 20])));
         assertEquals(Problem.Kind.TOO_LARGE, bomb.kind());
@@ -356,7 +347,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R18")
     void carriesAnEventOfTheLimitAndRefusesOneByteMore() {
         String limit = "\"" + "x".repeat((1 << 20) - 2) + "\"";
         done(request("application/json", limit));
@@ -430,7 +420,6 @@ class StreamIngestTest {
     }
 
     @Test
-    @Tag("R26")
     void rawBytesReachTheKeeperUntouched() {
         byte[] bytes = {(byte) 0xc3, 0x28, 0, (byte) 0xff};
         done(request(null, null, null, Buffer.buffer(bytes), false));

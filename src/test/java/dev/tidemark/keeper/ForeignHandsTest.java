@@ -23,7 +23,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What others do to a stripe's key. */
@@ -81,7 +80,6 @@ class ForeignHandsTest {
     }
 
     @Test
-    @Tag("R28")
     void whatTheyTakeOutOfAnUnansweredAppendDoesNotDoubleTheNextOne() {
         for (int removed = 0; removed < 3; removed++) {
             succeeded(world.append(1));
@@ -421,7 +419,6 @@ class ForeignHandsTest {
     }
 
     @Test
-    @Tag("R13")
     void aRedisThatWasRestartedWithoutSyncingMayHaveLostTheNewest() {
         succeeded(world.append(5));
         long high = world.reservation().limitMs();
@@ -457,7 +454,6 @@ class ForeignHandsTest {
     }
 
     @Test
-    @Tag("T13")
     void aStripeThatHadLittleToDoHasLostNothingAfterAKill() {
         four.open();
         appendAndFold(1, 2);
@@ -470,7 +466,6 @@ class ForeignHandsTest {
     }
 
     @Test
-    @Tag("R13")
     void aStripeWhoseRedisHasLessThanTheArchiveMayHaveLostMore() {
         four.open();
         appendAndFold(1, 1);

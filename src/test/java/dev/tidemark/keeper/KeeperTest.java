@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeeperTest {
@@ -43,7 +42,6 @@ class KeeperTest {
     }
 
     @Test
-    @Tag("T6")
     void anEventIsVisibleWhenItIsAcknowledgedAndNotBefore() {
         succeeded(world.append(1));
         world.liveLog.holdReplies(Command.APPEND);
@@ -142,7 +140,6 @@ class KeeperTest {
     }
 
     @Test
-    @Tag("F15")
     void afterAnUnansweredAppendTheStripeIsFencedAndALateArrivalChangesNothing() {
         succeeded(world.append(2));
         world.liveLog.holdBytes(Command.APPEND);
@@ -411,7 +408,6 @@ class KeeperTest {
     }
 
     @Test
-    @Tag("F15")
     void bytesOfAKilledPredecessorAreRefused() {
         succeeded(world.append(2));
         world.liveLog.holdBytes(Command.APPEND);
@@ -447,7 +443,6 @@ class KeeperTest {
     }
 
     @Test
-    @Tag("R14")
     void whatIsInFlightIsBoundedAndTheRestIsRefusedAtOnce() {
         KeeperLimits limits = new KeeperLimits(10, 1 << 20, 5, 1 << 20, 1 << 20, 60_000, 10_000, 1_000);
         KeeperWorld bounded = new KeeperWorld(Map.of(), limits);
@@ -464,7 +459,6 @@ class KeeperTest {
     }
 
     @Test
-    @Tag("T8")
     void aFoldedChunkStaysWhileTailsNeedItAndGoesWhenTheyDont() {
         KeeperWorld few = new KeeperWorld(Map.of(Setting.CHUNK_MAX_EVENTS, 10L, Setting.TAIL_CAPACITY, 25L));
         succeeded(few.append(100));

@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -146,7 +145,6 @@ class ManyStreamsIT {
     }
 
     @Test
-    @Tag("T10")
     void aServerWithManyIdleStreamsIsSmallStartsFastAndAnswersTheFirstTailAtOnce() throws Exception {
         Path data = dir.resolve("data");
         try (ServerProcess server = ServerProcess.start(data, ENVIRONMENT)) {
@@ -225,7 +223,6 @@ class ManyStreamsIT {
     }
 
     @Test
-    @Tag("R49")
     void manyStreamsWithOneEventEachWorkWithFewOpenFilesAndTheDataDirectoryCanBeCopied() throws Exception {
         int streams = FEW_FILES_STREAMS;
         Path data = dir.resolve("data");

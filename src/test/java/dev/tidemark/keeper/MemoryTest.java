@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What keepers hold in memory is bounded, and what leaves it first is what is needed least. */
@@ -53,7 +52,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T8")
     void underPressureUnfoldedChunksLeaveMemoryTheOldestFirstAndAppendsGoOn() {
         KeeperWorld world = world(MEMORY, Map.of(Setting.CHUNK_MAX_EVENTS, 10L));
         for (int i = 0; i < 1_000; i++) {
@@ -75,7 +73,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T8")
     void whatIsFoldedLeavesMemoryBeforeWhatIsNot() {
         KeeperWorld world = world(MEMORY, Map.of(Setting.CHUNK_MAX_EVENTS, 10L));
         for (int i = 0; i < 50; i++) {
@@ -122,7 +119,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T8")
     void inAStreamWithAWindowNothingUnfoldedLeavesMemoryAndAppendsAreRefusedInstead() {
         KeeperWorld world = world(MEMORY, Map.of(Setting.CHUNK_MAX_EVENTS, 10L, Setting.ACCEPTANCE_WINDOW, 1_000L));
         List<Future<Appends.Appended>> appends = new ArrayList<>();
@@ -157,7 +153,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T8")
     void whenMemoryIsShortALongWindowEndsEarlyInAllStripesAndAppendsGoOn() {
         KeeperWorld world = world(10 * MEMORY, LONG_WINDOW);
         world.open();
@@ -182,7 +177,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T10")
     void aStripeThatTakesAllItCanGetLeavesRoomForOthersAlthoughNothingIsFolded() {
         KeeperWorld world = world(MEMORY, LONG_WINDOW);
         world.open();
@@ -216,7 +210,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T10")
     void aStripeThatFillsRedisIsRefusedBeforeOthersAre() {
         KeeperWorld world = world(100 * MEMORY, LONG_WINDOW);
         world.open();
@@ -278,7 +271,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T10")
     void anIdleStreamOfWhichAllIsFoldedLetsGoOfItsMemoryAndTheNextEventComesToItAsBefore() {
         KeeperWorld world = world(MEMORY, Map.of());
         succeeded(world.append(20));
@@ -299,7 +291,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T10")
     void aStreamThatIsReadOrFollowedOrHasUnfoldedEventsIsNotIdle() {
         KeeperWorld world = world(MEMORY, Map.of());
         succeeded(world.append(5));
@@ -320,7 +311,6 @@ class MemoryTest {
     }
 
     @Test
-    @Tag("T8")
     void foldedChunksBeyondTheTailCapacityGoWhenNewEventsComeWhetherOrNotThereIsAnotherFold() {
         KeeperWorld world = world(MEMORY, Map.of(Setting.CHUNK_MAX_EVENTS, 10L, Setting.TAIL_CAPACITY, 30L));
         succeeded(world.append(30));

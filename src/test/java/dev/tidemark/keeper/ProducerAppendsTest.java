@@ -27,11 +27,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Exactly-once appends through a keeper whose Redis and connections fail. */
-@Tag("R28")
 class ProducerAppendsTest {
     private final KeeperWorld world = new KeeperWorld(Map.of());
 
@@ -84,7 +82,6 @@ class ProducerAppendsTest {
     }
 
     @Test
-    @Tag("T10")
     void noNumberOfOtherProducersMakesARepetitionASecondEvent() {
         Appends.Appended first = fresh(append(0));
         int refused = 0;
@@ -127,7 +124,6 @@ class ProducerAppendsTest {
     }
 
     @Test
-    @Tag("F15")
     void aRepetitionOfWhatNeverArrivedIsStoredOnce() {
         fresh(append(0));
         world.liveLog.holdBytes(Command.APPEND);
@@ -190,7 +186,6 @@ class ProducerAppendsTest {
     }
 
     @Test
-    @Tag("T13")
     void repetitionsAreKnownAfterAKillAlsoWhenTheyAreOlderThanWhatIsLoaded() {
         Appends.Appended first = fresh(append(0));
         for (int i = 0; i < 3; i++) {
@@ -203,7 +198,6 @@ class ProducerAppendsTest {
     }
 
     @Test
-    @Tag("T13")
     void repetitionsOfWhatIsOnlyInTheArchiveAreKnownAfterAKill() {
         Appends.Appended first = fresh(append(0));
         foldAndTrim(first.highest());

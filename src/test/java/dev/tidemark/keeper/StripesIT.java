@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,8 +52,6 @@ class StripesIT {
     }
 
     @Test
-    @Tag("T3")
-    @Tag("R15")
     void tailsOfFourStripesAreTheLastOfAFullReadAndMoveOnlyTheWinners() {
         assertEquals(
                 201,
@@ -108,7 +105,6 @@ class StripesIT {
     }
 
     @Test
-    @Tag("R16")
     void fiftyWritersOfAStreamWithFourStripesKeepTheirOrderAndTheFinalOrderIsTheOneAfterTheFold() {
         assertEquals(201, api().put("writers", "{\"stripes\":4}").status());
         List<CompletableFuture<Void>> writers = new ArrayList<>();
@@ -155,7 +151,6 @@ class StripesIT {
     }
 
     @Test
-    @Tag("R28")
     @Smoke
     void theCursorOfAnAppendHidesNothingOfOthersAlsoWhenItIsRepeated() {
         assertEquals(201, api().put("keys", "{\"stripes\":4}").status());

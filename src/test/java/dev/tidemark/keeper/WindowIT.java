@@ -34,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,9 +193,6 @@ class WindowIT {
     }
 
     @Test
-    @Tag("T5")
-    @Tag("T6")
-    @Tag("T7")
     void inAWindowLongerThanTheirDisorderEventsAreSortedByTheTimesThatTheyClaim() {
         assertEquals(201, api().put("sorted", "{\"acceptance_window\":\"30m\"}").status());
         List<JsonObject> quakes = quakes();
@@ -249,8 +245,6 @@ class WindowIT {
     }
 
     @Test
-    @Tag("T7")
-    @Tag("T11")
     @Smoke
     void inAWindowShorterThanTheirDisorderLateEventsAreMarkedAndNoneIsLost() {
         assertEquals(201, api().put("short", "{\"acceptance_window\":\"1s\"}").status());
@@ -282,7 +276,6 @@ class WindowIT {
     }
 
     @Test
-    @Tag("R36")
     void implausibleTimesAreRefusedWithWhatIsAcceptedOrStoredWithoutEffectOnOthers() {
         long seed = Seed.value();
         Random random = new Random(seed);
@@ -329,7 +322,6 @@ class WindowIT {
     }
 
     @Test
-    @Tag("R36")
     void aBacklogAfterADowntimeIsRefusedLineByLineOrRescuedAsTheStreamSays() throws IOException {
         assertEquals(
                 201,

@@ -28,7 +28,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What every live log does, the real one and the fake: each has a subclass. */
@@ -248,7 +247,6 @@ public abstract class LiveLogContract {
     }
 
     @Test
-    @Tag("F15")
     void belowAFenceNothingIsAcceptedAndAboveItEverythingIs() {
         StripeAppender appender = with(1, 5);
         await(onLoop(() -> appender.fence(stripe, at(20))));
@@ -270,7 +268,6 @@ public abstract class LiveLogContract {
     }
 
     @Test
-    @Tag("R27")
     void aTrimIsExactWhateverTheNumber() {
         with(1, 250);
         assertEquals(149, await(trimmer().trim(stripe, at(150))));

@@ -13,11 +13,9 @@ import dev.tidemark.event.id.StripeId;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Names of streams never meet in Redis, whatever is in them. */
-@Tag("R42")
 final class LiveLogKeysTest {
     private static final Generation GENERATION = new Generation(1);
     private final LiveLogKeys keys = new LiveLogKeys("tidemark");
@@ -38,7 +36,6 @@ final class LiveLogKeysTest {
     }
 
     @Test
-    @Tag("F8")
     void theSeamNamesTheWatermarkTwiceAndTheGeneration() {
         StreamId stream = new StreamId(new StreamName("s"), GENERATION);
         Position watermark = new EventId(274557032793636864L).position();

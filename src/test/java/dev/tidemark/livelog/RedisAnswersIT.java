@@ -77,9 +77,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R24")
-    @Tag("R25")
-    @Tag("R26")
     void oddBytesComeBackExactly() {
         List<byte[]> payloads = new ArrayList<>();
         for (String text : List.of(
@@ -118,7 +115,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("F13")
     void theVectorsEventIdIsTheEntryIdInRedis() {
         EventId id = EventId.parse("EVT000xY9Wvvcd");
         Event event = new Event(
@@ -194,7 +190,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R14")
     void aBurstBeyondTheBoundIsRefusedAtOnceAndTheRestIsStored() {
         List<Future<Void>> futures = await(real.onLoop(() -> {
             List<Future<Void>> sent = new ArrayList<>();
@@ -218,7 +213,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R14")
     void aBurstOfReadsIsAnsweredOrRefusedButNeverHangs() {
         await(append(events(1, 100)));
         List<Future<LiveLogPage>> reads = new ArrayList<>();
@@ -273,7 +267,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R40")
     void aWrongTypeIsRefusedUntilTheKeyIsRightAgain() {
         redis.ask("DEL", key);
         redis.ask("SET", key, "a string");
@@ -294,8 +287,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R40")
-    @Tag("R10")
     void aFullRedisRefusesAppendsButTrimsReadsAndConnects() {
         await(append(events(1, 50)));
         redis.ask("CONFIG", "SET", "maxmemory", "1");
@@ -311,7 +302,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R40")
     void aReplicaRefusesForNowAndItsConnectionIsGivenUp() {
         redis.ask("REPLICAOF", "127.0.0.1", "1");
         assertEquals(Kind.NOT_NOW, kindOf(append(events(1, 3))));
@@ -356,7 +346,6 @@ final class RedisAnswersIT {
     }
 
     @Test
-    @Tag("R40")
     void aBusyRedisRefusesForNow() throws InterruptedException {
         List<String> ended = new java.util.concurrent.CopyOnWriteArrayList<>();
         Thread busy = new Thread(() -> ended.addAll(redis.ask("EVAL", "while true do end", "0")));

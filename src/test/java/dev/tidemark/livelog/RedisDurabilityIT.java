@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,7 +41,6 @@ final class RedisDurabilityIT {
     private long last;
 
     @Test
-    @Tag("R06")
     void aKillTakesNoAcknowledgedBatchAndLeavesNoHalfOne() throws IOException {
         long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
@@ -114,7 +112,6 @@ final class RedisDurabilityIT {
     }
 
     @Test
-    @Tag("F15")
     void aFenceAndAnEmptyStreamSurviveARewriteAndAKill() throws IOException {
         int port = TestJvms.freePort();
         StripeId empty = new StripeId(stripe.stream(), 1);

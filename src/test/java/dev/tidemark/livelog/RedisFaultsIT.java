@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the live log says and does when the connection to Redis misbehaves; {@link DelayProxy} states the fault model. */
@@ -115,7 +114,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("F15")
     void bytesThatArriveAfterAFenceChangeNothing() {
         StripeAppender appender = ready();
         await(append(appender, 1, 3));
@@ -167,7 +165,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("R13")
     void aSilentRedisIsGivenUpWithinTheTimeout() {
         use(shortTimeouts(), clock);
         StripeAppender appender = ready();
@@ -187,7 +184,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("R13")
     void aRedisThatReadsNothingIsGivenUpAlthoughItsSocketIsFull() {
         use(shortTimeouts(), clock);
         StripeAppender appender = ready();
@@ -226,7 +222,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("R41")
     void anIdleConnectionStays() throws InterruptedException {
         AtomicInteger lost = new AtomicInteger();
         // The client closes this connection after 4 s in which nothing comes in.
@@ -278,7 +273,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("R13")
     void readsFailFastWhileRedisIsAwayAndWorkAgainByThemselves() throws IOException {
         ready();
         assertTrue(await(real.log().state(stripe)).exists());
@@ -314,7 +308,6 @@ final class RedisFaultsIT {
     }
 
     @Test
-    @Tag("R31")
     void aPrefixThatWasTakenByAnotherIsRefusedOnTheNextConnection() {
         ready();
         redis.ask("SET", "tidemark:owner", "other999 /data/of/another");

@@ -20,7 +20,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,7 +67,6 @@ final class RedisOwnershipIT {
     }
 
     @Test
-    @Tag("R31")
     void aSecondDataDirectoryIsRefusedNamingBothUntilItTakesThePrefix() {
         try (RedisProcess redis = RedisProcess.start()) {
             RedisSettings settings = RealLiveLog.patient(redis.address());
@@ -182,7 +180,6 @@ final class RedisOwnershipIT {
     }
 
     @Test
-    @Tag("R10")
     void aRedisThatEvictsIsRefusedUnlessAllowed() {
         try (RedisProcess redis = RedisProcess.start("--maxmemory-policy", "allkeys-lru", "--maxmemory", "100mb")) {
             RedisSettings settings = RealLiveLog.patient(redis.address());
@@ -216,7 +213,6 @@ final class RedisOwnershipIT {
     }
 
     @Test
-    @Tag("R40")
     void logInsAreCheckedAndNeverShown() {
         try (RedisProcess redis = RedisProcess.start("--requirepass", "geheim")) {
             String without = refusal(RealLiveLog.patient(redis.address()), OTHER);

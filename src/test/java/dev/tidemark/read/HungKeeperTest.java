@@ -56,7 +56,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A stream over four keepers on real event loops, one of which hangs. */
@@ -257,8 +256,6 @@ class HungKeeperTest {
     }
 
     @Test
-    @Tag("T3")
-    @Tag("T4")
     void aTailWithoutOneKeeperComesInTimeAndSaysSoAndAppendsToOtherStripesGoOn() {
         List<String> sent = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
@@ -295,7 +292,6 @@ class HungKeeperTest {
     }
 
     @Test
-    @Tag("R53")
     void thereAreNoMoreStreamsThanAllowedUntilOneIsDeleted() {
         for (int i = 1; i < STREAMS_MAX; i++) {
             done(directory.put(new StreamName("s" + i), Map.of()));
@@ -327,8 +323,6 @@ class HungKeeperTest {
 
     /** It is read from what the keeper has published, without its loop: so it can't hold up appends either. */
     @Test
-    @Tag("T4")
-    @Tag("T9")
     void aDeepTailOfOneStripeNeedsNoKeeperAndIsNotCompleteOnceTheKeeperHasBeenSilent() {
         LiveStream one = done(directory.put(new StreamName("one"), Map.of())).stream();
         List<NewEvent> thousand = new ArrayList<>();

@@ -23,7 +23,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Reading everything, slowly, over HTTP and WebSocket, with a small heap. {@code -Dtidemark.read.events=1000000} takes a million events
  * and a heap of 256 MB; the build takes fewer and less, whose payloads are still more than the heap.
  */
-@Tag("R48")
 @Nightly
 class LargeReadIT {
     private static final int EVENTS = Integer.getInteger("tidemark.read.events", 60_000);

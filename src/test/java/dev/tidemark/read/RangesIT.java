@@ -22,7 +22,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -60,8 +59,6 @@ class RangesIT {
 
     @Test
     @Order(1)
-    @Tag("R15")
-    @Tag("T2")
     void tailsAcrossTheBorderAreExact() {
         assertTails("border", ALL);
     }
@@ -76,7 +73,6 @@ class RangesIT {
 
     @Test
     @Order(2)
-    @Tag("R15")
     void tailsDuringFoldsAreExact() throws Exception {
         assertEquals(
                 201,
@@ -114,7 +110,6 @@ class RangesIT {
 
     @Test
     @Order(3)
-    @Tag("R46")
     void theNumberOfATailIsCheckedAndNamed() {
         assertEquals(numbered(ALL - 10, 10), api().payloads("/v1/streams/border/tail"));
         assertEquals(List.of(), api().payloads("/v1/streams/border/tail?n=0"));
@@ -135,7 +130,6 @@ class RangesIT {
 
     @Test
     @Order(4)
-    @Tag("F7")
     void everyStartAndEndGivesExactlyWhatLiesBetweenInBothDirections() {
         List<String> ids = Api.ids(api().events("/v1/streams/border/events"));
         assertEquals(ALL, ids.size());
@@ -157,7 +151,6 @@ class RangesIT {
 
     @Test
     @Order(4)
-    @Tag("F7")
     void pagesJoinWithoutGapOrRepeatInBothDirections() {
         for (String order : List.of("asc", "desc")) {
             for (int limit : new int[] {7, 99, 1_000}) {
@@ -183,7 +176,6 @@ class RangesIT {
 
     @Test
     @Order(4)
-    @Tag("F12")
     void aMillisecondWindowHasItsFirstAndNotItsLast() throws InterruptedException {
         for (int i = 0; i < 30; i++) {
             assertEquals(201, api().append("clock", List.of("1", "2", "3")).status());
@@ -219,7 +211,6 @@ class RangesIT {
 
     @Test
     @Order(5)
-    @Tag("T17")
     void timeRangesGiveEachEventOnceWhileTheStreamIsWrittenAndFolded() throws Exception {
         assertEquals(
                 201,
@@ -282,7 +273,6 @@ class RangesIT {
 
     @Test
     @Order(6)
-    @Tag("F13")
     void idsThatAreNoneAreRefused() {
         for (String id : List.of(
                 "EVT",
@@ -323,7 +313,6 @@ class RangesIT {
 
     @Test
     @Order(8)
-    @Tag("R15")
     void tailsAreExactAfterAKillToo() {
         SERVER.killAndRestart();
         assertTails("border", ALL);
@@ -332,8 +321,6 @@ class RangesIT {
 
     @Test
     @Order(9)
-    @Tag("R15")
-    @Tag("F10")
     void aStreamThatIsOnlyInTheArchiveHasItsTailThere() {
         assertEquals(
                 200,

@@ -11,7 +11,6 @@ import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
 import java.util.function.Function;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -44,16 +43,11 @@ class ReadSimulationTest {
     }
 
     @Test
-    @Tag("F7")
-    @Tag("R02")
-    @Tag("R15")
-    @Tag("T17")
     void everyAnswerIsContiguousWhileFoldsTrimsAndReleasesRun() {
         runAll(0);
     }
 
     @Test
-    @Tag("R03")
     void whatRetentionRemovedUnderAReaderIsAnnounced() {
         runAll(1);
     }
@@ -65,13 +59,11 @@ class ReadSimulationTest {
     }
 
     @Test
-    @Tag("R13")
     void redisAwayOrRobbedNeverMakesAHoleThatIsSilent() {
         runAll(2);
     }
 
     @Test
-    @Tag("F7")
     void aMergeReadThatDoesNotReadWAgainIsCaught() {
         for (long seed = 0; seed < SEEDS; seed++) {
             try {

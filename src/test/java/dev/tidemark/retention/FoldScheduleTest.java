@@ -23,7 +23,6 @@ import dev.tidemark.stream.StripeSnapshot;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FoldScheduleTest {
@@ -80,7 +79,6 @@ class FoldScheduleTest {
     }
 
     @Test
-    @Tag("F10")
     void aWindowOfLessThanTheLagIsFoldedInTime() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_AGE, 3_000L));
         succeeded(world.append(3));
@@ -102,7 +100,6 @@ class FoldScheduleTest {
     }
 
     @Test
-    @Tag("F10")
     void moreThanTheWindowIsDueAtOnceWhetherToFoldOrToTrim() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_EVENTS, 2L));
         succeeded(world.append(3));
@@ -129,7 +126,6 @@ class FoldScheduleTest {
     }
 
     @Test
-    @Tag("F10")
     void whatIsOlderThanTheWindowIsDueOnceAndOnlyIfItIsFolded() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_AGE, 60_000L));
         succeeded(world.append(3));
@@ -180,7 +176,6 @@ class FoldScheduleTest {
     }
 
     @Test
-    @Tag("F10")
     void moreBytesThanTheWindowAreDueWhetherToFoldOrToTrim() {
         KeeperWorld world = new KeeperWorld(Map.of(Setting.LIVE_MAX_BYTES, 10_000L));
         byte[] payload = ("\"" + "x".repeat(4_000) + "\"").getBytes(StandardCharsets.UTF_8);

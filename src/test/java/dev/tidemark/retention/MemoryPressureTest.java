@@ -9,10 +9,8 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.fold.TrimBounds;
 import dev.tidemark.retention.MemoryPressure.Usage;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R10")
 class MemoryPressureTest {
     private static final long MAX = 1_000 << 20;
     private static final long HOUR_MS = 3_600_000;

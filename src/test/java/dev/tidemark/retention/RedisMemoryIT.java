@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redis's memory runs out although the windows of streams would keep everything, and nothing would be folded for an hour. */
-@Tag("R10")
 @Tag("failure-5")
 class RedisMemoryIT {
     private static final Map<String, String> TIGHT =

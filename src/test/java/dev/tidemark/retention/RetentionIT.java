@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -74,8 +73,6 @@ class RetentionIT {
     // ---- count
 
     @Test
-    @Tag("R27")
-    @Tag("F10")
     @Smoke
     void aTrimLeavesExactlyTheWindow() {
         create("exact", "{\"live_max_events\":101}");
@@ -94,7 +91,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("R27")
     void entriesLargerThanRedisNodesAreTrimmedToTheWindowToo() {
         create("nodes", "{\"live_max_events\":10}");
         List<String> lines = new ArrayList<>();
@@ -108,7 +104,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("R27")
     void theBoundIsMetAfterABacklogAndTheSeamTellsWhatIsLive() {
         create("backlog", "{\"live_max_events\":\"none\",\"live_max_age\":\"none\"}");
         for (int i = 0; i < 4; i++) {
@@ -126,7 +121,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("R27")
     void aBacklogOfAnEarlierProcessIsTrimmedToTheBoundToo() {
         create("earlier", "{\"live_max_events\":\"none\",\"live_max_age\":\"none\"}");
         append("earlier", numbered(0, 5_000));
@@ -152,7 +146,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("R27")
     void beforeTheFoldTheSeamTellsWhatIsUnfolded() {
         create("unfolded", "{\"chunk_duration\":\"1h\",\"live_max_age\":\"2h\"}");
         append("unfolded", numbered(0, 500));
@@ -173,7 +166,6 @@ class RetentionIT {
     // ---- age and bytes
 
     @Test
-    @Tag("F10")
     void whatIsOldLeavesTheLiveLogAlsoWhenNothingComesAnyMore() {
         create("age", "{\"live_max_age\":\"1500ms\",\"chunk_duration\":\"100ms\"}");
         append("age", numbered(0, 300));
@@ -191,7 +183,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("F10")
     void theBytesOfTheLiveLogHaveABound() {
         create("bytes", "{\"live_max_bytes\":\"64KiB\",\"chunk_max_events\":20}");
         List<String> lines = new ArrayList<>();
@@ -206,7 +197,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("F10")
     void aBoundOfBytesHoldsForWhatAnEarlierProcessLeftAndWhenNothingComes() {
         create("bytes-later", "{\"chunk_max_events\":50}");
         append("bytes-later", numbered(100_000, 3_000));
@@ -221,7 +211,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("F10")
     void theNarrowestWindowDecides() {
         create("narrow", "{\"live_max_events\":500,\"live_max_bytes\":\"1KiB\",\"chunk_max_events\":10}");
         append("narrow", numbered(1_000, 1_000));
@@ -256,7 +245,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("R03")
     void theOldestFilesOfTheArchiveAreRemovedAndEverybodyIsTold() throws InterruptedException {
         create("pruned", "{\"roll\":\"hourly\",\"archive_max_bytes\":\"2MiB\"}");
         List<String> ids = importHours("pruned");
@@ -312,7 +300,6 @@ class RetentionIT {
     // ---- what others see
 
     @Test
-    @Tag("F8")
     @Smoke
     void anyRedisClientFindsTheSeamAndWhatLiesBehindIt() {
         create("seam", "{\"live_max_events\":40,\"chunk_duration\":\"1h\",\"live_max_age\":\"2h\"}");
@@ -332,7 +319,6 @@ class RetentionIT {
     }
 
     @Test
-    @Tag("F9")
     void streamsShareNeitherWatermarkNorFile() {
         create("one", "{\"chunk_duration\":\"1h\",\"live_max_age\":\"2h\"}");
         create("two", "{\"chunk_duration\":\"1h\",\"live_max_age\":\"2h\"}");

@@ -18,7 +18,6 @@ import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Retention looks at a stream when something in it has changed or its time has come, not otherwise. */
@@ -120,7 +119,6 @@ class RetentionRoundTest {
     }
 
     @Test
-    @Tag("T10")
     void theLiveLogOfAnIdleStreamIsTrimmedByAgeAndUntilThenNobodyLooks() {
         succeeded(world.append(3));
         Position tail = world.seal();
@@ -173,7 +171,6 @@ class RetentionRoundTest {
     }
 
     @Test
-    @Tag("T11")
     void aStreamThatNobodyOpenedIsFoldedWhenItsTimeHasComeAndNotBefore() {
         FixedStream closed = new FixedStream(KeeperWorld.STREAM, Map.of());
         round.run(List.of(closed));

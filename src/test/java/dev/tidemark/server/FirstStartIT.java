@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -49,7 +48,6 @@ class FirstStartIT {
     }
 
     @Test
-    @Tag("R54")
     void startsWithoutPathAndHomeAndConnectsToNothingOutside() throws IOException {
         Path home = folder.resolve("home");
         Files.createDirectory(home, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("r-xr-xr-x")));
@@ -126,7 +124,6 @@ class FirstStartIT {
     }
 
     @Test
-    @Tag("R54")
     void refusesADataDirectoryThatItCanNotWriteWithTheReason() throws Exception {
         Path notADirectory = Files.writeString(folder.resolve("file"), "x");
         assertRefused(notADirectory, "file");
@@ -138,7 +135,6 @@ class FirstStartIT {
     }
 
     @Test
-    @Tag("R54")
     void refusesAnArchiveThatItCanNotWriteWithTheReason() throws Exception {
         Path data = Files.createDirectories(folder.resolve("data"));
         Files.writeString(data.resolve("archive"), "in the way");
@@ -159,7 +155,6 @@ class FirstStartIT {
     }
 
     @Test
-    @Tag("R54")
     void removedMetadataOfAnArchiveIsNoTrouble() throws IOException {
         Path data = folder.resolve("data");
         try (ServerProcess server = ServerProcess.start(data)) {
@@ -202,7 +197,6 @@ class FirstStartIT {
     }
 
     @Test
-    @Tag("R54")
     void runsOnTheNewestJavaToo() throws IOException {
         Optional<Path> newest = newestJava();
         SkippedTests.unless(newest.isPresent(), "There is no newer JDK here");

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -93,7 +92,6 @@ class OrderIT {
     }
 
     @Test
-    @Tag("R16")
     void fiftyWritersHaveOneOrderWhateverTheClockDoes() {
         Api api = new Api(server.url());
         assertEquals(

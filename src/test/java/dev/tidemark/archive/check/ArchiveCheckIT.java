@@ -30,7 +30,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -143,7 +142,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void aFlippedByteIsFoundWithFileExcerptAndEvent() {
         List<Event> events = files.days(root, DAYS, EACH);
         Path file = file(1);
@@ -232,7 +230,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void aMissingFileInTheMiddleIsNamedWithWhatItHeld() throws IOException {
         List<Event> events = files.days(root, DAYS, EACH);
         Files.delete(file(2));
@@ -246,7 +243,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void theFirstAndTheLastFileAreMissed() throws IOException {
         List<Event> events = files.days(root, DAYS, EACH);
         Files.delete(file(0));
@@ -260,7 +256,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void allFilesAreMissed() throws IOException {
         List<Event> events = files.days(root, DAYS, EACH);
         for (int day = 0; day < DAYS; day++) {
@@ -273,7 +268,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void exchangedFilesAreBothNamed() throws IOException {
         files.days(root, DAYS, EACH);
         Path aside = root.resolve("aside");
@@ -338,7 +332,6 @@ class ArchiveCheckIT {
     }
 
     @Test
-    @Tag("R37")
     void emptyAndTruncatedFilesAreFound() throws IOException {
         files.days(root, DAYS, EACH);
         Files.write(file(1), new byte[0]);

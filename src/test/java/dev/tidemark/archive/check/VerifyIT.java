@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code tidemark verify} of the built jar: good archives are good, and each kind of damage is named. The number of events can be
  * chosen with {@code -Dtidemark.verify.events=N}.
  */
-@Tag("R37")
 @Nightly
 class VerifyIT {
     private static final int EVENTS = Integer.getInteger("tidemark.verify.events", 20_000);

@@ -82,8 +82,6 @@ class ArchiveDiskIT {
 
     /** The stream's folder is gone, and something else has its place. */
     @Test
-    @Tag("R04")
-    @Tag("F3")
     void whileTheArchiveIsGoneNothingIsTrimmedAndAfterwardsItCatchesUpAlone() throws IOException {
         Path away = dir.resolve("away");
         nothingIsTrimmed(
@@ -99,7 +97,6 @@ class ArchiveDiskIT {
 
     /** A disk that can't be written lies over the stream's folder, as where a volume is lost. */
     @Test
-    @Tag("R04")
     @Nightly
     void whileTheArchiveIsReadOnlyNothingIsTrimmedAndAfterwardsItCatchesUpAlone() throws IOException {
         AtomicReference<MountedDisk> over = new AtomicReference<>();
@@ -201,7 +198,6 @@ class ArchiveDiskIT {
 
     /** The archive fills a disk by itself: nobody takes space away at a chosen moment. */
     @Test
-    @Tag("R09")
     @FreshJvms // a reused JVM keeps a mapping until its next collection, and so the disk stays busy
     void aFullDiskStopsFoldingInTimeAndNothingElseAndHealsAlone() throws IOException {
         MountedDisk disk = disk(200);
@@ -253,7 +249,6 @@ class ArchiveDiskIT {
 
     /** Others fill the disk to its last byte, also while a new file is made; then a start on it. */
     @Test
-    @Tag("R09")
     @FreshJvms
     @Nightly
     void aDiskThatOthersFilledToTheLastByteEndsNoProcess() throws IOException {

@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,7 +45,6 @@ class DataDirectoryIT {
     }
 
     @Test
-    @Tag("R54")
     void aNewDirectoryIsMadeWithAnIdThatStays() {
         Path path = root.resolve("a/b/data");
         String id;
@@ -96,7 +94,6 @@ class DataDirectoryIT {
     }
 
     @Test
-    @Tag("R31")
     void aSecondHolderInTheSameProcessIsRefusedAndTheFirstKeepsTheLock() throws IOException, InterruptedException {
         try (DataDirectory data = DataDirectory.open(root)) {
             DataDirectory.Refused refused =
@@ -113,8 +110,6 @@ class DataDirectoryIT {
     }
 
     @Test
-    @Tag("R31")
-    @Tag("R32")
     void anotherProcessIsNamedAndItsLockGoesWithIt() throws IOException, InterruptedException {
         Process other = hold(root);
         try (BufferedReader lines = lines(other)) {
@@ -150,7 +145,6 @@ class DataDirectoryIT {
     }
 
     @Test
-    @Tag("R54")
     void aDirectoryThatCannotBeWrittenIsRefusedWithTheReason() throws IOException {
         Path file = root.resolve("file");
         Files.writeString(file, "x");

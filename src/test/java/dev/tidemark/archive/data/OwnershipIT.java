@@ -69,7 +69,6 @@ class OwnershipIT {
     }
 
     @Test
-    @Tag("R31")
     void aSecondServerOnTheDataDirectoryIsRefusedAndTheFirstGoesOn() throws Exception {
         ServerProcess first = first();
         long redis = first.redis().orElseThrow().pid();
@@ -81,7 +80,6 @@ class OwnershipIT {
     }
 
     @Test
-    @Tag("R31")
     void aServerOnAnotherDirectoryIsRefusedTheSamePrefixAndTheFirstGoesOn() throws Exception {
         ServerProcess first = first();
         Path other = Files.createDirectory(dir.resolve("other"));
@@ -95,7 +93,6 @@ class OwnershipIT {
     }
 
     @Test
-    @Tag("R31")
     void aStandbyWaitsAndTakesOverWhereTheFirstEnded() {
         ServerProcess first = first();
         ServerProcess standby = second(first.data(), "--standby");

@@ -27,7 +27,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ExcerptCodecTest {
@@ -40,7 +39,6 @@ class ExcerptCodecTest {
     }
 
     @Test
-    @Tag("R26")
     void everyEventComesBackAsItWas() {
         long seed = Seed.value();
         System.out.println("everyEventComesBackAsItWas: -Dtidemark.seed=" + seed);
@@ -97,7 +95,6 @@ class ExcerptCodecTest {
 
     /** As above, for what makes requests exactly-once. */
     @Test
-    @Tag("R28")
     void theFormatOfAMarkedRequestIsTheOneThatIsDrawn() {
         RequestIds ids = RequestIds.restore(3, new long[] {5, 9}, new int[] {2, 1});
         EventExtras extras = new EventExtras(
@@ -116,7 +113,6 @@ class ExcerptCodecTest {
     }
 
     @Test
-    @Tag("R28")
     void aCheckpointOfManyRequestsComesBackInPartsAsItWas() {
         Random random = new Random(28);
         Map<Integer, List<StoredRequest>> requests = new java.util.TreeMap<>();
@@ -153,7 +149,6 @@ class ExcerptCodecTest {
     }
 
     @Test
-    @Tag("R28")
     void aCheckpointThatLacksAPartSaysNothing() {
         ProducerCheckpoint.Join join = new ProducerCheckpoint.Join();
         var first = new ProducerCheckpoint.Part(0, 0, 2, List.of());

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Somebody removes or damages files of the archive, while the server is stopped and while it runs: the rest is served, the hole is a
  * gap, health names the file, appends and folds go on.
  */
-@Tag("R37")
 @Tag("failure-8")
 class ArchiveFilesIT {
     private static final String STREAM = "flights";

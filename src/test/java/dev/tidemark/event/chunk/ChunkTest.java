@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ChunkTest {
@@ -38,7 +37,6 @@ class ChunkTest {
     }
 
     @Test
-    @Tag("R24")
     void theJsonOfAnEventHoldsItsPayloadAsItCame() {
         ChunkBuilder builder = new ChunkBuilder(GENERATION, 0);
         byte[] payload = "{ \"n\": 9007199254740993,\"x\":1e400 }".getBytes(StandardCharsets.UTF_8);
@@ -54,7 +52,6 @@ class ChunkTest {
     }
 
     @Test
-    @Tag("R26")
     void textIsEscapedAndOtherBytesAreBase64() {
         ChunkBuilder builder = new ChunkBuilder(GENERATION, 0);
         builder.add(event(at(1, 0), "text/plain", "a\"\\\n\u0001é".getBytes(StandardCharsets.UTF_8)));

@@ -8,14 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Seed;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EventIdTest {
     @Test
-    @Tag("F13")
     void theDesignsVectorsHold() {
         assertEquals("EVT0KHTOWnGLuC", new EventId(274557032793636864L).toString());
         EventId parsed = EventId.parseOrNull("EVT0KHTOWnGLuC");
@@ -29,7 +27,6 @@ class EventIdTest {
     }
 
     @ParameterizedTest
-    @Tag("F13")
     @ValueSource(
             strings = {
                 "",

@@ -9,14 +9,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class StreamNameTest {
     @ParameterizedTest
-    @Tag("R42")
     @ValueSource(
             strings = {
                 "",
@@ -38,7 +36,6 @@ class StreamNameTest {
     }
 
     @Test
-    @Tag("R42")
     void aNameThatTurnsTextAroundIsRefusedForNewStreamsAndShownEscaped() {
         for (String hidden : List.of("\u202e", "\u061c", "\u200f", "\u2028", "\u2066")) {
             StreamName old = new StreamName("a" + hidden + "b");
@@ -56,7 +53,6 @@ class StreamNameTest {
     }
 
     @Test
-    @Tag("R42")
     void twoHundredBytesAreTheMost() {
         assertEquals("é".repeat(100), new StreamName("é".repeat(100)).value());
         assertThrows(Problem.class, () -> new StreamName("é".repeat(100) + "a"));
@@ -64,8 +60,6 @@ class StreamNameTest {
     }
 
     @Test
-    @Tag("R42")
-    @Tag("F9")
     void namesNeverMeetOnDiskOrInRedisAndNeverLeaveTheirFolder() {
         List<String> names = List.of(
                 "../../x",

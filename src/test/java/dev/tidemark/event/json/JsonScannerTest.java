@@ -9,7 +9,6 @@ import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,7 +35,6 @@ class JsonScannerTest {
     }
 
     @ParameterizedTest
-    @Tag("R24")
     @ValueSource(
             strings = {
                 "9007199254740993",
@@ -54,13 +52,11 @@ class JsonScannerTest {
     }
 
     @Test
-    @Tag("R24")
     void takesANumberOfAHundredThousandDigits() {
         check("9".repeat(100_000).getBytes(StandardCharsets.UTF_8));
     }
 
     @ParameterizedTest
-    @Tag("R24")
     @ValueSource(
             strings = {
                 "NaN",
@@ -161,7 +157,6 @@ class JsonScannerTest {
     }
 
     @ParameterizedTest
-    @Tag("R26")
     @ValueSource(strings = {"c328", "ff", "80", "c080", "eda080", "f4908080", "e282", "f09f98", "c3"})
     void refusesIllFormedUtf8InStringsAndNames(String hex) {
         byte[] bad = HexFormat.of().parseHex(hex);
@@ -201,8 +196,6 @@ class JsonScannerTest {
     }
 
     @Test
-    @Tag("R24")
-    @Tag("R26")
     void agreesWithTheOracleOnRandomMutations() {
         long seed = Seed.or(20_260_101L);
         Random random = new Random(seed);

@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -129,8 +128,6 @@ class BacklogIT {
     }
 
     @Test
-    @Tag("R28")
-    @Tag("T8")
     void aBacklogLargerThanTheHeapIsTakenOrRefusedAndAllThereOnceTheArchiveCanBeWrittenAgain() throws Exception {
         Path data = dir.resolve("data");
         Path archive = data.resolve("archive");

@@ -22,12 +22,10 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the system calls of the built server say about the order of force and trim. */
-@Tag("R05")
 class FoldForceIT {
     private static final Pattern MIN_ID = Pattern.compile("MINID.*?\\D(\\d+)-(\\d+)");
     private static final String STREAM = "forced";

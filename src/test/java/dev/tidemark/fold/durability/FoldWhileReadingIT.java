@@ -24,7 +24,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,9 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads in every form while the seam moves under them: a fold and trim every 10 ms, with windows so small that most of what is read
  * changes its place during the read. How long: system property {@code tidemark.seconds}.
  */
-@Tag("F7")
-@Tag("R15")
-@Tag("T17")
 class FoldWhileReadingIT {
     private static final int SECONDS = Integer.getInteger("tidemark.seconds", 4);
     private static final long SEED = Seed.value();

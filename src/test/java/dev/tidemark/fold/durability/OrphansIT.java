@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -48,8 +47,6 @@ class OrphansIT {
     }
 
     @Test
-    @Tag("T11")
-    @Tag("R28")
     void whatAKilledServerLeftIsFoldedInTheBackgroundThoughNobodyOpensItsStreams() throws Exception {
         Path data = dir.resolve("data");
         List<String> last = new ArrayList<>();
@@ -84,7 +81,6 @@ class OrphansIT {
     }
 
     @Test
-    @Tag("T10")
     void anIdleStreamIsTrimmedByAgeAfterARestartAndStillAnswersFromTheArchive() {
         Path data = dir.resolve("data");
         try (ServerProcess server = ServerProcess.start(data, LAZY)) {

@@ -9,11 +9,9 @@ import dev.tidemark.support.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Targets are taken apart as they come and decoded once. */
-@Tag("R42")
 class RequestTargetTest {
     @Test
     void everySlashCounts() {

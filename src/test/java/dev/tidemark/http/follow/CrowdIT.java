@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Many subscribers on one stream, with the worst of them beside the others. The size that is asked for is {@code
  * -Dtidemark.subscribers=1000 -Dtidemark.seconds=60}; only then the time of delivery is more than printed.
  */
-@Tag("R12")
 @Nightly
 class CrowdIT {
     private static final int SUBSCRIBERS = Integer.getInteger("tidemark.subscribers", 200);

@@ -25,7 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Connections cut at random bytes during replay and live, on WebSocket, on event streams and under the client: what came in all of them
  * together is the stream, each event once. {@code -Dtidemark.cuts=100} is the full size, for each of the three.
  */
-@Tag("R30")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CutResumeIT {
     private static final int STORED = 20_000;

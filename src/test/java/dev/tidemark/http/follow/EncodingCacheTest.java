@@ -18,7 +18,6 @@ import java.util.Random;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EncodingCacheTest {
@@ -69,7 +68,6 @@ class EncodingCacheTest {
     }
 
     @Test
-    @Tag("R18")
     void compressedMessagesInflateToThePlainOnesWhateverCameBefore() throws DataFormatException {
         long seed = Seed.value();
         Random random = new Random(seed);

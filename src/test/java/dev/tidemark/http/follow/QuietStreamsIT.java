@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Many streams in which nothing happens, each with a subscriber. {@code -Dtidemark.idle.seconds=200 -Dtidemark.coming.going=5000} is
  * the size that is asked for; the build idles shortly, beyond the time after which a stream lets go of its memory.
  */
-@Tag("R41")
 @Nightly
 class QuietStreamsIT {
     private static final int STREAMS = 300;

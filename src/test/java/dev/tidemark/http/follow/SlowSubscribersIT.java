@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Subscribers that read nothing, or one message a second, beside others. {@code -Dtidemark.slow.bytes=200000000
  * -Dtidemark.slow.backlog=100000} is the size that is asked for; the build takes less.
  */
-@Tag("R12")
 @Tag("failure-10")
 class SlowSubscribersIT {
     private static final long BYTES = Long.getLong("tidemark.slow.bytes", 50_000_000);

@@ -27,7 +27,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -85,7 +84,6 @@ class SubscriptionsIT {
     }
 
     @Test
-    @Tag("R18")
     void anEventOfExactlyAMebibyteArrivesOnEveryWay() throws Exception {
         String text = "\"" + "x".repeat((1 << 20) - 2) + "\"";
         assertEquals(

@@ -17,7 +17,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Events in the forms of the answers. */
@@ -29,7 +28,6 @@ class EventWriterTest {
             .withNumbers(5, 2);
 
     @Test
-    @Tag("T1")
     void arraysHaveExactlyTheSizeThatWasSaidAndKeepBytes() {
         JsonOut json = new JsonOut((int) EventWriter.arrayBytes(stream.last(9)) - 1);
         byte[] before = json.array();
@@ -75,7 +73,6 @@ class EventWriterTest {
     }
 
     @Test
-    @Tag("R18")
     void framesOfEveryLengthHaveTheirHead() {
         long seed = Seed.value();
         Random random = new Random(seed);

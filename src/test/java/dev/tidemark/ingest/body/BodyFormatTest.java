@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.id.Problem;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,7 +74,6 @@ class BodyFormatTest {
     }
 
     @ParameterizedTest
-    @Tag("R52")
     @NullSource
     @ValueSource(strings = {"", "identity", " Identity "})
     void withoutCodingTheBodyIsAsItCame(@org.jspecify.annotations.Nullable String header) {
@@ -83,7 +81,6 @@ class BodyFormatTest {
     }
 
     @ParameterizedTest
-    @Tag("R52")
     @ValueSource(
             strings = {"br", "deflate", "zstd", "gzip, gzip", "gzip,identity", "identity, gzip", "compress", "gzip;q=1"
             })
@@ -94,7 +91,6 @@ class BodyFormatTest {
     }
 
     @ParameterizedTest
-    @Tag("R52")
     @ValueSource(strings = {"gzip", "GZIP", "x-gzip", " gzip "})
     void knowsGzip(String header) {
         assertTrue(Gunzip.isPacked(header));

@@ -20,7 +20,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,8 +60,6 @@ class BodyParserTest {
     }
 
     @ParameterizedTest
-    @Tag("R24")
-    @Tag("R25")
     @ValueSource(
             strings = {
                 "{\"n\":9007199254740993}",
@@ -94,7 +91,6 @@ class BodyParserTest {
     }
 
     @ParameterizedTest
-    @Tag("R26")
     @ValueSource(strings = {"c328", "00", "ff", "efbbbf7b7d", "0d0a", "ed a0 80"})
     void keepsRawBytesOfOtherTypes(String hex) {
         byte[] bytes = HexFormat.of().parseHex(hex.replace(" ", ""));
@@ -106,7 +102,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R26")
     void refusesInvalidUtf8InJsonAndNamesTheLine() {
         byte[] body = "{\"a\":1}\r\n\n{\"é\":\"x__\"}\n".getBytes(StandardCharsets.UTF_8);
         body[body.length - 5] = (byte) 0xc3;
@@ -115,7 +110,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R20")
     void takesEveryLineEndAndSkipsBlankLines() {
         List<String> three = List.of("{\"a\":1}", "[2]", "3");
         assertEquals(three, payloads(NDJSON, "{\"a\":1}\n[2]\n3\n"));
@@ -127,7 +121,6 @@ class BodyParserTest {
     }
 
     @ParameterizedTest
-    @Tag("R20")
     @ValueSource(strings = {"", "\n", "\r\n\r\n", "  \n\t\n", " "})
     void refusesBodiesWithoutEvents(String body) {
         assertEquals(Problem.Kind.BAD_BODY, refusal(NDJSON, body).kind());
@@ -138,22 +131,18 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R20")
     void refusesAnEmptyRawBody() {
         assertEquals(
                 Problem.Kind.BAD_BODY, refusal("application/octet-stream", "").kind());
     }
 
     @Test
-    @Tag("R20")
     void aLoneCarriageReturnEndsNoLine() {
         assertAt(1, 4, refusal(NDJSON, "{}\r{}\n"));
         assertEquals(List.of("[1,\r2]"), payloads(NDJSON, "[1,\r2]\r\n"));
     }
 
     @Test
-    @Tag("R19")
-    @Tag("R20")
     void aBadLineNamesItsPhysicalLineAndColumn() {
         assertAt(4, 6, refusal(NDJSON, "{\"a\":1}\n{\"a\":2}\r\n{\"a\":3}\n{\"a\":x}\n{\"a\":5}\n"));
         assertAt(6, 1, refusal(NDJSON, "\n1\n\r\n2\n \nnope"));
@@ -164,7 +153,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R18")
     void takesEventsUpToTheLimitAndNotOneByteMore() {
         byte[] full = ("\"" + "x".repeat(98) + "\"").getBytes(StandardCharsets.UTF_8);
         byte[] over = ("\"" + "x".repeat(99) + "\"").getBytes(StandardCharsets.UTF_8);
@@ -181,7 +169,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R18")
     void limitsTheDecodedPayloadOfAnEnvelopeAndNotItsText() {
         String full = "{\"base64\":\"" + "A".repeat(132) + "AA==\",\"content_type\":\"application/octet-stream\"}\n";
         assertEquals(
@@ -197,7 +184,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R18")
     void limitsTheNumberOfEventsNotOfLines() {
         String five = "1\n\n2\n\n3\n\n4\n\n5\n\n";
         assertEquals(
@@ -209,7 +195,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R18")
     void limitsTheBody() {
         byte[] full = " ".repeat(999).concat("1").getBytes(StandardCharsets.UTF_8);
         Limits limits = new Limits(1_000, 1_000, 5, 16 << 20);
@@ -219,7 +204,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R20")
     void findsTheSameEventsWhateverTheLineEnds() {
         long seed = Seed.or(20_260_102L);
         Random random = new Random(seed);
@@ -243,7 +227,6 @@ class BodyParserTest {
     }
 
     @Test
-    @Tag("R19")
     void refusesABatchExactlyWhenTheOracleRefusesALine() {
         long seed = Seed.or(20_260_103L);
         Random random = new Random(seed);

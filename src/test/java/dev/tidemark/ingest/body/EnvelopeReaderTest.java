@@ -14,7 +14,6 @@ import dev.tidemark.event.id.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -46,8 +45,6 @@ class EnvelopeReaderTest {
     }
 
     @ParameterizedTest
-    @Tag("R24")
-    @Tag("R25")
     @ValueSource(
             strings = {
                 "{\"a\": 1,\t\"a\":2}",
@@ -74,14 +71,12 @@ class EnvelopeReaderTest {
     }
 
     @ParameterizedTest
-    @Tag("R26")
     @ValueSource(strings = {"\\ud800", "\\udc00", "\\ud800\\ud800", "\\ud83dx", "\\ud83d\\n", "\\ude00\\ud83d"})
     void refusesHalvesOfSurrogatePairsInText(String text) {
         assertTrue(refusal("{\"text\":\"ok" + text + "\"}").detail().contains("surrogate"));
     }
 
     @Test
-    @Tag("R26")
     void decodesBase64ToAnyBytes() {
         NewEvent event = one("{\"base64\":\"wygA/w==\"}");
         assertArrayEquals(new byte[] {(byte) 0xc3, 0x28, 0, (byte) 0xff}, event.payload());
@@ -126,7 +121,6 @@ class EnvelopeReaderTest {
                 "{\"data\":1,\"time\":\"2018-01-31T02:18\"}           | the zone is missing",
                 "{\"id\":1,\"cursor\":2,\"at\":3,\"data\":1}            | 'tidemark export' prints envelopes"
             })
-    @Tag("R19")
     void refusesWithTheLineAndTheReason(String envelope, String reason) {
         Problem problem = refusal("{\"data\":0}\n\n" + envelope + "\n{\"data\":2}\n");
         assertEquals(Problem.Kind.BAD_BODY, problem.kind());

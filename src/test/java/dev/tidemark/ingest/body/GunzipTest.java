@@ -17,10 +17,8 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.zip.CRC32;
 import java.util.zip.GZIPOutputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R52")
 public class GunzipTest {
     private static final int MAX = 1 << 20;
 

@@ -19,10 +19,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("R28")
 class ProducerHistoryTest {
     private static final long NOW = 1_764_440_000_000L;
 

@@ -27,11 +27,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every rule about producers and idempotency keys, without a keeper. */
-@Tag("R28")
 class ProducerTableTest {
     private static final int KEYS_MAX = 3;
     private static final KeeperLimits LIMITS = new KeeperLimits(100, 1_000, 6, 1_000, 1_000, 60_000, 1_000, 1_000);

@@ -8,7 +8,6 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.support.Seed;
 import java.util.SplittableRandom;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class MintTest {
@@ -69,7 +68,6 @@ class MintTest {
     }
 
     @Test
-    @Tag("F15")
     void aFenceStandsAboveAllIdsGivenOutAndNoEventEverHasOne() {
         Mint mint = new Mint(5);
         for (int i = 0; i < 20_000; i++) {

@@ -33,7 +33,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -164,7 +163,6 @@ final class EntryCodecTest {
     }
 
     @Test
-    @Tag("R28")
     void theFirstEntryOfARequestTellsOfTheWholeRequest() {
         BodyHash body = new BodyHash(1, 0xabcL);
         RequestIds three = RequestIds.of(List.of(ID, ID.next(), ID.next().next()));
@@ -185,7 +183,6 @@ final class EntryCodecTest {
     }
 
     @ParameterizedTest
-    @Tag("R28")
     @CsvSource({
         "body,00000000000000010000000000000abc",
         "body,00000000000000010000000000000ABC,pid,p,epoch,1,seq,1",
@@ -214,9 +211,6 @@ final class EntryCodecTest {
     }
 
     @Test
-    @Tag("R24")
-    @Tag("R25")
-    @Tag("R26")
     void randomEventsSurviveByteForByte() {
         long seed = Seed.value();
         SplittableRandom random = new SplittableRandom(seed);
@@ -262,7 +256,6 @@ final class EntryCodecTest {
     }
 
     @Test
-    @Tag("R24")
     void numbersNearPowersOfTenAndAtTheEndsAreExact() {
         long power = 1;
         for (int i = 0; i < 18; i++, power *= 10) {

@@ -27,7 +27,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,7 +91,6 @@ final class ChildRedisIT {
     }
 
     @Test
-    @Tag("R54")
     void itStartsWithoutAnyRedisInstalledAndKeepsEverything() throws IOException {
         ChildRedis child = start();
         assertFalse(child.reused());
@@ -378,7 +376,6 @@ final class ChildRedisIT {
     }
 
     @Test
-    @Tag("R13")
     void aKilledChildComesBackOnTheSameSocketWithItsData() {
         ChildRedis child = start();
         for (int i = 1; i <= 3; i++) {

@@ -70,7 +70,6 @@ class RedisAwayIT {
     private record Figures(double refused, double again, double caughtUp) {}
 
     @Test
-    @Tag("R13")
     void afterRedisWasStoppedAppendsSucceedAndASubscriberHasEverythingWithinSeconds() throws Exception {
         int port = TestJvms.freePort();
         Path files = java.nio.file.Files.createDirectory(dir.resolve("redis"));
@@ -91,8 +90,6 @@ class RedisAwayIT {
     }
 
     @Test
-    @Tag("R13")
-    @Tag("F15")
     @Nightly
     void afterPacketsToRedisWereDroppedAppendsSucceedAndASubscriberHasEverythingWithinSeconds() throws Exception {
         RedisProcess redis = RedisProcess.start();

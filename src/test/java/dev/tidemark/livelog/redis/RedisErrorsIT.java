@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Redis answers, but with an error: what clients of a real server see, and that nothing is decided by it. */
-@Tag("R40")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RedisErrorsIT {
     private static final Map<String, String> SMALL = Map.of(

@@ -8,13 +8,11 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import io.vertx.redis.client.impl.types.ErrorType;
 import java.io.IOException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every error text of Redis that we know of means what it should. */
-@Tag("R40")
 final class RedisErrorsTest {
     @ParameterizedTest
     @CsvSource({

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A Redis that would lose events is refused with the setting's name, what it is, what is allowed, and what overrides it. */
@@ -93,7 +92,6 @@ final class RedisFactsTest {
     }
 
     @Test
-    @Tag("R10")
     void oneThatEvictsIsRefusedUnlessAllowed() {
         RedisFacts facts = facts("policy:noeviction", "policy:allkeys-lru");
         assertRefused(facts, "maxmemory-policy", "allkeys-lru", "noeviction", "redis.allow_eviction");

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The built server on a Redis that evicts, or that keeps nothing on disk: refused by name, or allowed and then said in health. */
 @Tag("failure-6")
-@Tag("R10")
 class RedisSettingsIT {
     @TempDir
     Path dir;

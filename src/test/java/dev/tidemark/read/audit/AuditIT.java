@@ -26,7 +26,6 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Audits of the built jar on a real Redis and real files. Fault model: kill -9; others remove entries, forge entries that look exactly
  * like ours, or take a roll file away.
  */
-@Tag("T18")
 @Nightly
 class AuditIT {
     private static final int KILLS = Integer.getInteger("tidemark.rounds", 1);

@@ -21,13 +21,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which streams are audited when, and what is told of it; the audits themselves are made up. */
-@Tag("T18")
 class AuditsTest {
     private final FakeClock clock = FakeClock.atStart();
     private final List<FixedStream> streams = new ArrayList<>();

@@ -20,7 +20,6 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * appended, by WebSocket, event stream and the client in turn. Each is slowed down at a place of its own, so that it meets the tail at a moment
  * of its own.
  */
-@Tag("R02")
 class HandOverIT {
     private static final int STORED = 20_000;
     private static final int EVENTS_A_SECOND = 500;

@@ -26,7 +26,6 @@ import dev.tidemark.read.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -71,7 +70,6 @@ class StreamSubscriptionTest {
     // ---- where it begins
 
     @Test
-    @Tag("R02")
     void fromTheEarliestEverythingComesThenCaughtUpThenWhatIsNew() {
         world.spread();
         subscribe(recorder, "earliest");
@@ -136,7 +134,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R02")
     void theHandOverIsSeamlessAtFiftyMoments() {
         for (int seed = 0; seed < 50; seed++) {
             World busy = new World().stepped();
@@ -196,7 +193,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R03")
     void whatExpiredBehindAPositionIsAGapOrTheEndAsAskedFor() {
         world.append(100).nextMs(3).foldAll().trimAll().append(10).prune(60);
         subscribe(recorder, world.cursor(10));
@@ -239,7 +235,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R13")
     void withRedisAwayItGivesWhatItCanAndGoesOnByItself() {
         world.spread();
         world.redisAway(true);
@@ -297,7 +292,6 @@ class StreamSubscriptionTest {
     // ---- slow ones
 
     @Test
-    @Tag("R12")
     void aSlowSubscriberIsToldAndServedAtItsOwnPaceWithoutLoss() {
         Subscription subscription = subscribe(recorder, "latest");
         recorder.writable = false;
@@ -326,7 +320,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R12")
     void aSlowSubscriberThatAskedToSkipJumpsToTheTailAndIsTold() {
         Subscription subscription = subscribe(recorder, "latest", -1, false, Slow.SKIP);
         world.append(10);
@@ -346,7 +339,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R12")
     void aSlowSubscriberThatAskedForItIsClosedWithItsCursor() {
         subscribe(recorder, "latest", -1, false, Slow.CLOSE);
         world.append(10);
@@ -503,7 +495,6 @@ class StreamSubscriptionTest {
     }
 
     @Test
-    @Tag("R41")
     void comingAndGoingLeavesNothingBehind() {
         subscribe(recorder, "latest");
         for (int i = 0; i < 5_000; i++) {

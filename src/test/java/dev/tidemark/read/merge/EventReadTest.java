@@ -11,7 +11,6 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.World;
 import io.vertx.core.Future;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EventReadTest {
@@ -26,7 +25,6 @@ class EventReadTest {
     }
 
     @Test
-    @Tag("R26")
     void anEventIsFoundInArchiveLiveLogAndMemory() {
         world.append(10)
                 .foldAll()

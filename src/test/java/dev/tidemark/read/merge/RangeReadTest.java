@@ -25,7 +25,6 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RangeReadTest {
@@ -99,7 +98,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("F7")
     void archiveLiveLogAndMemoryAreOneOrderedStreamInBothDirections() {
         world.spread();
         Whole up = read(everything());
@@ -110,7 +108,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("F7")
     void withNothingFoldedEverythingComesFromMemory() {
         world.append(50);
         assertEquals(run(1, 50), read(everything()).ordinals());
@@ -118,7 +115,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("F12")
     void anExactMillisecondWindowHasItsFirstMillisecondAndNotItsLast() {
         for (int i = 0; i < 5; i++) {
             world.append(3).nextMs(1);
@@ -177,7 +173,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R48")
     void anEmptyRangeAnswersAtOnce() {
         world.spread();
         world.redisAway = true;
@@ -191,7 +186,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R48")
     void aRangeWithoutAMatchAndAnEmptyStreamAreEmptyNotErrors() {
         assertEquals(List.of(), read(everything()).ordinals());
         world.spread();
@@ -202,7 +196,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R48")
     void pagesStayWithinTheirBytesHoweverLargeTheEvents() {
         byte[] large = new byte[100_000];
         java.util.Arrays.fill(large, (byte) '1');
@@ -274,7 +267,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R37")
     void whatOthersRemovedFromRedisIsAGapNotASilentHole() {
         world.append(30).seal().releaseAll().append(5);
         for (int ordinal : new int[] {1, 2, 15, 16, 30}) {
@@ -293,7 +285,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R37")
     void aDeletedKeyIsALossUpToTheTailNotAnEmptyStream() {
         world.append(30).seal().releaseAll();
         world.redis.clear();
@@ -303,7 +294,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R37")
     void aLossInTheMiddleOfABoundedRangeWithoutAnyEventIsSeen() {
         world.append(30).seal().releaseAll();
         for (int ordinal = 11; ordinal <= 20; ordinal++) {
@@ -334,7 +324,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R48")
     void afterARestartWithoutRedisTheArchiveIsReadableAtOnce() {
         world.append(40).foldAll().trimAll().append(5).retire();
         world.redisAway = true;
@@ -450,7 +439,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R03")
     void resumingBehindWhatExpiredIsRefusedNamingTheEarliestUnlessTheReaderGoesOn() {
         expire60Of100();
         Problem expired = refused(after(world.cursor(10)));
@@ -462,7 +450,6 @@ class RangeReadTest {
     }
 
     @Test
-    @Tag("R03")
     void aRangeThatExpiredInPartListsTheGap() {
         world.append(10).nextMs(1).append(10).nextMs(1).append(10).foldAll().trimAll();
         world.prune(15);

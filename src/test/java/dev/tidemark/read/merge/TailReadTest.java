@@ -15,7 +15,6 @@ import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TailReadTest {
@@ -53,7 +52,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("T1")
     void theNewestInMemoryAreAnsweredWithinTheCallAndWithoutIo() {
         world.append(50).foldAll().append(50);
         world.redisAway = true;
@@ -67,8 +65,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("T2")
-    @Tag("R46")
     void zeroIsNoneMoreThanThereIsIsAllAndAnEmptyStreamIsEmpty() {
         TailAnswer empty = tail(10);
         assertEquals(List.of(), empty.events());
@@ -84,7 +80,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("R15")
     void nBeyondMemoryGoesOnIntoLiveLogAndArchiveExactly() {
         world.append(1_000)
                 .foldAll()
@@ -104,7 +99,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("R15")
     void aStreamThatIsOnlyInTheArchiveIsAnsweredFromIt() {
         world.append(300).foldAll().trimAll().retire();
         TailAnswer answer = tail(100);
@@ -113,7 +107,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("R15")
     void withRedisAwayAColdStreamIsAnsweredFromTheArchiveAndSaysThatItMayNotBeAll() {
         world.append(300).foldAll().trimAll().retire();
         world.redisAway = true;
@@ -160,7 +153,6 @@ class TailReadTest {
     }
 
     @Test
-    @Tag("R03")
     void whatExpiredIsNotAvailableThoughMemoryStillHoldsIt() {
         world.append(100).foldAll().prune(60);
         TailAnswer answer = tail(100);

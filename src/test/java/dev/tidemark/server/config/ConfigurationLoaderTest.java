@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -276,7 +275,6 @@ class ConfigurationLoaderTest {
     }
 
     @Test
-    @Tag("T15")
     void valuesThatContradictEachOtherAreRefusedWithTheirKeys() {
         assertTrue(refusal("streams.defaults.live_max_age: 500ms")
                 .startsWith("streams.defaults.live_max_age is 500ms; it can't be below chunk_duration"));
