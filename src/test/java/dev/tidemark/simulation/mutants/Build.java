@@ -53,7 +53,7 @@ final class Build extends URLClassLoader {
         for (var changed : patch.apply().entrySet()) {
             Path source = work.resolve(changed.getKey());
             Files.createDirectories(source.getParent());
-            sources.add(Files.write(source, changed.getValue()));
+            sources.add(Files.writeString(source, changed.getValue()));
         }
         StringWriter errors = new StringWriter();
         List<String> options = List.of("-proc:none", "-nowarn", "-d", work.toString());

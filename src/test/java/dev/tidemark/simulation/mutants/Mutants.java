@@ -10,8 +10,10 @@ import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -47,27 +49,44 @@ class Mutants {
 
     @ParameterizedTest
     @MethodSource("chosen")
-    void theTestOfAPatchPassesWithoutItAndFailsWithIt(String name, @TempDir Path work) throws Exception {
+    void eachTestOfAPatchPassesWithoutItAndFailsWithIt(String name, @TempDir Path work) throws Exception {
         Patch patch = Patch.read(name);
-        Method test = patch.test();
+        List<String> symptoms = new ArrayList<>();
         try (Build mutant = Build.with(patch, work)) {
-            boolean hasMore = true;
-            for (int index = 0; hasMore; index++) {
-                var cases = mutant.run(select(test, index));
-                cases.keySet().removeIf(TestIdentifier::isContainer);
-                for (var one : cases.entrySet()) {
-                    if (one.getValue().getStatus() == Status.FAILED) {
-                        String symptom =
-                                symptom(name, one.getValue().getThrowable().orElseThrow());
-                        runControl(name, one.getKey().getUniqueIdObject());
-                        Files.writeString(REPORT, "%s: %.160s%n".formatted(name, symptom), StandardOpenOption.APPEND);
-                        return;
-                    }
-                }
-                hasMore = !cases.isEmpty() && !test.isAnnotationPresent(Test.class);
+            for (Patch.Catcher catcher : patch.catchers()) {
+                symptoms.add("%.160s".formatted(caught(name, catcher, mutant)));
             }
         }
-        fail(name + " isn't caught by " + test.getName());
+        Files.writeString(REPORT, "%s: %s%n".formatted(name, String.join(" | ", symptoms)), StandardOpenOption.APPEND);
+    }
+
+    /** Returns the symptom of the first case that fails. */
+    private static String caught(String name, Patch.Catcher catcher, Build mutant) {
+        Method test = catcher.test();
+        boolean hasMore = true;
+        for (int index = 0; hasMore; index++) {
+            var cases = mutant.run(select(test, index));
+            cases.keySet().removeIf(TestIdentifier::isContainer);
+            for (var one : cases.entrySet()) {
+                if (one.getValue().getStatus() == Status.FAILED) {
+                    Throwable failure = one.getValue().getThrowable().orElseThrow();
+                    String symptom = symptom(name, failure);
+                    if (!says(failure, catcher.words())) {
+                        fail(name + ": the failure of " + test.getName() + " lacks '" + catcher.words() + "'", failure);
+                    }
+                    runControl(name, one.getKey().getUniqueIdObject());
+                    return symptom;
+                }
+            }
+            hasMore = !cases.isEmpty() && !test.isAnnotationPresent(Test.class);
+        }
+        return fail(name + " isn't caught by " + test.getName());
+    }
+
+    /** Whether the message of the failure, or of one of its causes, contains the words. */
+    static boolean says(Throwable failure, String words) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(one -> String.valueOf(one.getMessage()).contains(words));
     }
 
     /** Selects one case of a test that has several, so that a run ends with the first that fails. */
