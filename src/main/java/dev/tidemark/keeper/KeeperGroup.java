@@ -18,7 +18,6 @@ import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.keeper.stripe.StripeMemory;
 import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
-import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.AdoptedWriter;
@@ -29,7 +28,6 @@ import dev.tidemark.stream.StripeTails;
 import io.vertx.core.DeploymentOptions;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.VerticleBase;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
 import java.util.List;
@@ -380,47 +378,5 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
                 .filter(what -> !what.isEmpty())
                 .findFirst()
                 .orElse("");
-    }
-
-    /** A keeper on an event loop of its own. */
-    private static final class KeeperVerticle extends VerticleBase {
-        private final Keeper keeper;
-        private Runnable cancelTick = () -> {};
-
-        KeeperVerticle(Keeper keeper) {
-            this.keeper = keeper;
-        }
-
-        @Override
-        public Future<?> start() {
-            keeper.onSooner(this::awaitTick);
-            awaitTick();
-            return keeper.connect();
-        }
-
-        /** Sets the timer for the keeper's next tick, and cancels an earlier one. */
-        private void awaitTick() {
-            cancelTick.run();
-            cancelTick = AlignedTimers.next(context, keeper.pauseMs(), this::tick);
-        }
-
-        private void tick() {
-            try {
-                keeper.tick();
-            } finally {
-                awaitTick();
-            }
-        }
-
-        @Override
-        public Future<?> stop() {
-            keeper.loop.stop();
-            return Future.succeededFuture();
-        }
-
-        /** Runs a task on the keeper's loop. Any thread. */
-        void execute(Consumer<Keeper> task) {
-            context.runOnContext(nothing -> task.accept(keeper));
-        }
     }
 }

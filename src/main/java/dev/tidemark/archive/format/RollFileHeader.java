@@ -80,10 +80,6 @@ public final class RollFileHeader {
 
     private static final ByteBuffer NO_OFFSETS = ByteBuffer.allocate(0);
 
-    // The two flags of the file's first word. In a finished header, only META_DATA is set. The other bits are the
-    // header's length.
-    private static final int NOT_COMPLETE = 0x8000_0000;
-    private static final int META_DATA = 0x4000_0000;
     // The range of plausible lengths of a header. LENGTH_MAX is also the size of the first read.
     private static final int LENGTH_MIN = 64;
     private static final int LENGTH_MAX = 4 << 10;
@@ -217,8 +213,8 @@ public final class RollFileHeader {
             return Verdict.BAD;
         }
         int word = start.getInt(0);
-        int length = word & ~(NOT_COMPLETE | META_DATA);
-        boolean ready = (word & NOT_COMPLETE) == 0 && (word & META_DATA) != 0;
+        int length = LengthWord.length(word);
+        boolean ready = (word & LengthWord.NOT_COMPLETE) == 0 && (word & LengthWord.META_DATA) != 0;
         if (!ready || length < LENGTH_MIN || length > Math.min(start.limit(), LENGTH_MAX) - 4 || !hasType()) {
             return Verdict.BAD;
         }

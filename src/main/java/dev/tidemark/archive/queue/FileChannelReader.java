@@ -1,5 +1,8 @@
 package dev.tidemark.archive.queue;
 
+import static dev.tidemark.archive.format.LengthWord.aligned;
+import static dev.tidemark.archive.format.LengthWord.META_DATA;
+import static dev.tidemark.archive.format.LengthWord.END_OF_FILE;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;
@@ -28,11 +31,6 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
             super(null, null, false, false);
         }
     }
-
-    // The library writes a 4-byte word before each excerpt and each page of its index. The word has the length, and for
-    // a page also the bit META_DATA. END_OF_FILE is the word after the last excerpt of a finished file.
-    private static final int META_DATA = 0x4000_0000;
-    private static final int END_OF_FILE = 0xc000_0000;
 
     private static final int WINDOW_BYTES = 8 << 10;
     /** Size up to which reading a whole file costs less than opening it with the library. */
@@ -215,10 +213,6 @@ public final class FileChannelReader extends ExcerptReader implements AutoClosea
     private long afterPage(long page) throws IOException {
         expect(word(page) > META_DATA);
         return aligned(page + Integer.BYTES + word(page) - META_DATA);
-    }
-
-    private static long aligned(long offset) {
-        return (offset + 3) & ~3L;
     }
 
     private boolean isInWindow(long offset, int length) {

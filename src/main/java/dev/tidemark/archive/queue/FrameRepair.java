@@ -1,5 +1,6 @@
 package dev.tidemark.archive.queue;
 
+import dev.tidemark.archive.format.LengthWord;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
 import dev.tidemark.archive.format.RollFileHeader;
@@ -58,8 +59,6 @@ public final class FrameRepair {
     public static final int FILE_BYTES_MAX = FileBounds.BYTES_MAX + (2 << 20);
 
     private static final int FRAME_BYTES = Integer.BYTES;
-    /** The library's end mark, which takes the place of a frame after the last excerpt of a finished file. */
-    private static final int END_OF_FILE = 0xc000_0000;
     /** Limit for one read. It is small because the JDK keeps a buffer of each read's size off the heap. */
     private static final int READ_BYTES = 64 << 10;
 
@@ -279,7 +278,7 @@ public final class FrameRepair {
         int end = Math.max(framedEnd(lastOffset), after(Math.max(from, lastOffset), FILLER_BYTES));
         for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
             int word = bytes.getInt(at);
-            if (word != 0 && (word != END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
+            if (word != 0 && (word != LengthWord.END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
                 end = at + FRAME_BYTES;
             }
         }
@@ -303,7 +302,7 @@ public final class FrameRepair {
 
     /** The offset of the frame that follows an excerpt with this offset and length, rounded up to a multiple of 4. */
     private static int after(int offset, int length) {
-        return offset + FRAME_BYTES + length + 3 & ~3;
+        return (int) LengthWord.aligned(offset + FRAME_BYTES + length);
     }
 
     /** Loads the file up to an offset. False if the file ends before that. */

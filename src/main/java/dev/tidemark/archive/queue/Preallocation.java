@@ -1,5 +1,6 @@
 package dev.tidemark.archive.queue;
 
+import dev.tidemark.archive.format.LengthWord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -20,10 +21,6 @@ public final class Preallocation implements AutoCloseable {
     /** Size of a page of the queue library's index. The library puts one between the excerpts now and then. */
     private static final int INDEX_BYTES = 40 << 10;
 
-    // The library writes a 4-byte word before each excerpt and each index page. The word has the length in its low 30
-    // bits. Its top bit is set while the write is unfinished, and in the word that ends a file.
-    private static final int NOT_COMPLETE = 0x8000_0000;
-    private static final int LENGTH_MASK = 0x3fff_ffff;
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10);
 
     private final Path file;
@@ -72,22 +69,18 @@ public final class Preallocation implements AutoCloseable {
      * skipped.
      */
     private long firstFree(long end) throws IOException {
-        long at = align(end);
+        long at = LengthWord.aligned(end);
         while (true) {
             header.clear();
             if (channel.read(header, at) < 4) {
                 return at;
             }
             int word = header.getInt(0);
-            if (word == 0 || (word & NOT_COMPLETE) != 0) {
+            if (word == 0 || (word & LengthWord.NOT_COMPLETE) != 0) {
                 return at;
             }
-            at = align(at + 4 + (word & LENGTH_MASK));
+            at = LengthWord.aligned(at + 4 + LengthWord.length(word));
         }
-    }
-
-    private static long align(long at) {
-        return (at + 3) & ~3L;
     }
 
     @Override
