@@ -18,7 +18,7 @@ services:
       TIDEMARK_HTTP_HOSTS: tidemark
     # Above shutdown_timeout (30s), in which the server folds what is open.
     stop_grace_period: 90s
-    restart: on-failure
+    restart: unless-stopped
 
 volumes:
   data:

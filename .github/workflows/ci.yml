@@ -21,11 +21,11 @@ jobs:
       # Tests mount small disks, make namespaces, and keep their data in /dev/shm.
       options: --privileged --init --tmpfs /dev/shm:exec,size=8g
     steps:
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v6
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports
           path: |

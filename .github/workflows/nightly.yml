@@ -19,12 +19,14 @@ jobs:
       image: buildpack-deps:bookworm
       # Tests mount small disks, and make namespaces and containers.
       options: --privileged --init
+      # podman keeps its overlay in /tmp, and refuses one that lies on the overlay of this container.
+      volumes: [/tmp]
     strategy:
       fail-fast: false
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
-        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, releases, memory, crashes, young-crashes,
-               cluster, young-cluster, durable-streams, kubernetes, outside, generated, packages]
+        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, copies, releases, memory, crashes,
+               young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, packages]
     env:
       SEED: ${{ inputs.seed }}
       # The checkout belongs to another user than the container's.
@@ -32,15 +34,15 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The part releases builds older commits.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: .ci/install
       - run: .ci/long ${{ matrix.part }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: reports-${{ matrix.part }}
           path: target/*-reports

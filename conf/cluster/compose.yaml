@@ -11,10 +11,8 @@ name: tidemark-cluster
 
 x-tidemark: &tidemark
   image: tidemark:0.6.0
-  build:
-    context: ../..
-    dockerfile: packaging/Containerfile
-  restart: on-failure
+  pull_policy: never # node-1 builds it. Several builds of one tag would collide.
+  restart: unless-stopped
 
 x-node: &node
   <<: *tidemark
@@ -46,6 +44,9 @@ x-redis: &redis
 services:
   node-1:
     <<: *node
+    build:
+      context: ../..
+      dockerfile: packaging/Containerfile
     ports: ["127.0.0.1:8440:8440", "127.0.0.1:8442:8442"]
     environment: {<<: *settings, TIDEMARK_DATA: /data/node-1, TIDEMARK_CLUSTER_LISTEN: "node-1:8500"}
   node-2:
@@ -74,6 +75,7 @@ services:
       - redis-cli -h redis-1 cluster info | grep slots_assigned:16384 || redis-cli --cluster create 10.84.40.11:6379 10.84.40.12:6379
         10.84.40.13:6379 10.84.40.14:6379 10.84.40.15:6379 10.84.40.16:6379 --cluster-replicas 1 --cluster-yes
     healthcheck: {disable: true}
+    restart: on-failure
 
   s3:
     image: andrewgaul/s3proxy:2.9.0
@@ -81,7 +83,7 @@ services:
     environment: {S3PROXY_IDENTITY: local, S3PROXY_CREDENTIAL: secret}
     volumes: [s3:/data]
     healthcheck: {test: "bash -c '< /dev/tcp/127.0.0.1/80'", interval: 5s, start_period: 60s}
-    restart: on-failure
+    restart: unless-stopped
 
 networks:
   default:

@@ -22,6 +22,9 @@ public final class ServerClasses {
     /** Leaves the first seconds to the clients that have waited for the start. */
     private static final long DELAY_MS = 10_000;
 
+    /** The training run takes about 400 MiB, and the server must still be able to grow. */
+    private static final long SPARE_BYTES_MIN = 600L << 20;
+
     private static final long STEP_MINUTES_MAX = 30;
     private static final Path NICE = Path.of("/usr/bin/nice");
 
@@ -48,9 +51,22 @@ public final class ServerClasses {
     private void writeAfterDelay() {
         try {
             Thread.sleep(DELAY_MS);
-            write();
+            writeIfRoom(SpareMemory.bytes());
         } catch (IOException | InterruptedException | IllegalStateException e) {
             LoggerFactory.getLogger(ServerClasses.class).debug("the classes weren't prepared", e);
+        }
+    }
+
+    /** Without room it leaves no trace, so the next start looks again. */
+    void writeIfRoom(long spareBytes) throws IOException, InterruptedException {
+        if (spareBytes >= SPARE_BYTES_MIN) {
+            write();
+        } else {
+            LoggerFactory.getLogger(ServerClasses.class)
+                    .info(
+                            "classes for faster starts aren't prepared, because only {} MiB of memory are available; run"
+                                    + " 'tidemark --prepare' while the server is stopped",
+                            spareBytes >> 20);
         }
     }
 
