@@ -48,10 +48,19 @@ record Section(String template) {
                 .replaceAll(found ->
                         Matcher.quoteReplacement(figure(report, found.group(1)).orElse("(not measured)")));
         String marks = text.contains("†") || text.contains("‡") ? " " + StreamCell.MARKS : "";
-        String elsewhere = page.split("<!--", 2)[0].contains(machine) ? "" : " on " + machine;
+        String elsewhere = elsewhere(page.split("<!--", 2)[0], machine);
         String command = report.match("(```\n.*\n```)").orElseThrow();
         return ResultsFile.with(
                 page, part, text + marks + " Measured with Tidemark " + release + elsewhere + ":\n\n" + command);
+    }
+
+    /** Empty for the head's first machine. The head gives each further one a name, as {@code *NAME*: MACHINE}. */
+    private static String elsewhere(String head, String machine) {
+        Matcher named = Pattern.compile("\\*([^*]+)\\*: " + Pattern.quote(machine)).matcher(head);
+        if (named.find()) {
+            return " on " + named.group(1);
+        }
+        return head.contains(machine) ? "" : " on " + machine;
     }
 
     private static Optional<String> figure(Report report, String name) {

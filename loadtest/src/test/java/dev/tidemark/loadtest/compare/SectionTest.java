@@ -65,6 +65,13 @@ class SectionTest {
     }
 
     @Test
+    void aMachineThatTheHeadDescribesGetsItsName() {
+        String head = HEAD + "Some ran on *the old one*: a server.\n";
+        String page = new Section("{single > lag}.").into(head, "archive", REPORT, "1.2.3", "a server");
+        assertTrue(page.contains("Measured with Tidemark 1.2.3 on the old one:"), page);
+    }
+
+    @Test
     void theComparisonFindsItsFiguresInTablesOfEitherDirection() throws IOException {
         Figures figures = new Figures();
         figures.add(new Figures.Key(Measure.APPEND_BATCHES, Side.TIDEMARK, "always", "quakes"), "", 4_000);
