@@ -49,6 +49,21 @@ class ArchitectureDocumentTest {
     }
 
     @Test
+    void itsVerticlesAreTheVerticles() throws IOException {
+        Pattern topLevel = Pattern.compile(
+                "(?m)^(?:\\w+ )*class (\\w+)[^{]*\\b(?:VerticleBase|AbstractVerticle|Verticle|Deployable)\\b");
+        try (Stream<Path> files = Files.walk(ROOT.resolve("main/java"))) {
+            Set<String> there = files.filter(Files::isRegularFile)
+                    .flatMap(file ->
+                            topLevel.matcher(Page.of(file.toString()).text()).results())
+                    .map(found -> found.group(1))
+                    .collect(Collectors.toCollection(TreeSet::new));
+            assertEquals(there, new TreeSet<>(Page.of("ARCHITECTURE.md").names("verticle", 0)));
+            assertTrue(Page.code(Page.of("README.md").prose()).containsAll(there), "the README names each verticle");
+        }
+    }
+
+    @Test
     void everyClassItNamesIsThere() throws IOException {
         Set<String> sources;
         try (Stream<Path> files = Files.walk(ROOT)) {
@@ -60,6 +75,10 @@ class ArchitectureDocumentTest {
         int named = 0;
         List<String> lines = new ArrayList<>(document());
         lines.addAll(Files.readAllLines(Path.of("docs/design.md")));
+        lines.add(Page.of("CONTRIBUTING.md")
+                .text()
+                .split("\n## Where something new goes\n", 2)[1]
+                .split("\n## ", 2)[0]);
         for (String line : lines) {
             Matcher matcher = CLASS_NAME.matcher(line);
             while (matcher.find()) {

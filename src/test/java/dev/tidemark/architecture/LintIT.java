@@ -62,8 +62,10 @@ class LintIT {
         write("src/main/b.js", "export const untyped = n => n;\n");
         write("src/main/c.js", "export { follow } from './resources/web/examples/chart.js';\n");
         write("src/main/resources/web/examples/chart.js", "export const follow = exempt => exempt;\n");
+        write("docs/examples/d.mjs", "console.log(process.argv.first);\n");
 
         String found = typeErrors(bad);
+        assertFinds("d.mjs(1,26): error TS2339", found);
         assertFinds("a.js(2,29): error TS2339", found);
         assertFinds("b.js(1,24): error TS7006", found);
         assertFalse(found.contains("chart.js"), found);
@@ -85,8 +87,18 @@ class LintIT {
         tsc.addAll(List.of(
                 "--allowJs --checkJs --noEmit --strict --skipLibCheck --target es2022 --module es2022".split(" ")));
         Set<String> exempt = exempt();
+        Predicate<Path> isExample = file -> root.relativize(file).startsWith("docs/examples");
         String all = findings(
-                root, tsc, file -> isJavaScript(file) && !root.relativize(file).startsWith("src/test"));
+                root,
+                tsc,
+                isExample
+                        .negate()
+                        .and(file ->
+                                isJavaScript(file) && !root.relativize(file).startsWith("src/test")));
+        // The examples run in Node.js, and import the client by its name.
+        tsc.addAll(List.of(
+                "--moduleResolution", "bundler", "--types", "node", "--typeRoots", module("node_modules/@types")));
+        all += findings(root, tsc, isExample.and(LintIT::isJavaScript));
         return Stream.of(all.split("\n(?! )"))
                 .filter(error -> !exempt.contains(error.split("\\(")[0]))
                 .collect(Collectors.joining("\n"));

@@ -71,7 +71,7 @@ public record Page(Path file, String text) {
     }
 
     /** The text without its blocks. */
-    String prose() {
+    public String prose() {
         return BLOCK.matcher(text).replaceAll("");
     }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The dashboard, the shop and the chat run as their guides print them, also through a kill of the server, and the shop after a restore. */
+/** The programs in {@code docs/examples} do what their guides say, also through a kill of the server, and the shop after a restore. */
 @Timeout(Waiting.TEST_DEADLINE_S)
 @Nightly
 class ProductGuidesIT {
@@ -80,22 +80,31 @@ class ProductGuidesIT {
                         new Walkthrough(folder, URI.create(browser.origin()).getPort())) {
             Terminals shell = reader.terminals();
             shell.installPython();
-            // A busy machine may take longer for 1,000 new streams than the client tries.
-            reader.follow(Page.of("docs/dashboard.md")
-                    .text()
-                    .replace(
-                            "appendMany(readings, {",
-                            "appendMany(readings, { deadlineMs: " + Waiting.DEADLINE_MS + ","));
-            browser.open(Files.readString(folder.resolve("site/index.html")) + WATCH_DASHBOARD);
+            reader.copyExamples();
+            String serve = "tidemark serve --config docs/examples/dashboard/dashboard.yaml";
+            shell.serve(serve);
+            // Unlike the example's devices, these send known values.
+            assertEquals("", shell.run("""
+                    devices() {
+                      node --input-type=module -e "import { appendMany } from 'tidemark';
+                        await appendMany(Array.from({ length: 1000 }, (_, n) => ({ stream: 'devices/' + n, data: { celsius: $1 } })),
+                          { url: '$TIDEMARK_URL', deadlineMs: %d })"
+                    }
+                    tidemark streams create readings collect=devices/ > /dev/null
+                    devices 20
+                    node docs/examples/dashboard/alerts.mjs > alerts.log 2> errors.log &
+                    echo '{"celsius":95}' | tidemark append devices/7 > /dev/null
+                    """.formatted(Waiting.DEADLINE_MS)));
+            browser.open(Files.readString(folder.resolve("docs/examples/dashboard/index.html")) + WATCH_DASHBOARD);
             Page shop = Page.of("docs/shop.md");
             reader.follow(firstOrders(shop));
             String report = shop.blocks("").get(0);
             awaitOutput(shell, "python3 shop.py report", report);
             awaitTitle(browser, "999 at 20, 1 at 95");
 
-            assertEquals("", shell.run("node devices.mjs 21; python3 shop.py place orders/3 70 2"));
+            assertEquals("", shell.run("devices 21; python3 shop.py place orders/3 70 2"));
             shell.killServer();
-            shell.serve("tidemark serve --config dashboard.yaml");
+            shell.serve(serve);
             assertEquals("", shell.run("""
                     echo '{"celsius":99}' | tidemark append devices/new > /dev/null
                     python3 shop.py place orders/4 80
@@ -116,6 +125,7 @@ class ProductGuidesIT {
         try (Walkthrough reader = new Walkthrough(folder, TestJvms.freePort())) {
             Terminals shell = reader.terminals();
             shell.installPython();
+            reader.copyExamples();
             shell.serve("tidemark serve");
             Page shop = Page.of("docs/shop.md");
             reader.follow(firstOrders(shop));
@@ -150,6 +160,7 @@ class ProductGuidesIT {
         try (Walkthrough reader = new Walkthrough(folder, TestJvms.freePort())) {
             Terminals shell = reader.terminals();
             shell.installPython();
+            reader.copyExamples();
             shell.serve("tidemark serve");
             Page shop = Page.of("docs/shop.md");
             reader.follow(firstOrders(shop));
@@ -175,8 +186,15 @@ class ProductGuidesIT {
         try (Chromium browser = new Chromium();
                 Walkthrough reader = new Walkthrough(folder, port)) {
             Terminals shell = reader.terminals();
-            reader.follow(Page.of("docs/chat.md").text());
-            Files.writeString(folder.resolve("chat.html"), MODERATE, StandardOpenOption.APPEND);
+            reader.copyExamples();
+            Files.writeString(folder.resolve("docs/examples/chat/chat.html"), MODERATE, StandardOpenOption.APPEND);
+            assertEquals("", shell.run("""
+                    openssl genpkey -algorithm ed25519 -out private.pem
+                    openssl pkey -in private.pem -pubout -out public.pem
+                    """));
+            String serve = "tidemark serve --config docs/examples/chat/chat.yaml";
+            shell.serve(serve);
+            assertEquals("", shell.run("node docs/examples/chat/backend.mjs > backend.log 2>&1 &"));
             awaitOutput(shell, "cat backend.log", "ready\n");
             assertEquals("", shell.run("""
                     say() { curl -f -o /dev/null 127.0.0.1:%d/say -d '{"room":"chat/'$1'","text":"'$2'"}'; }
@@ -198,7 +216,7 @@ class ProductGuidesIT {
 
             shell.killServer();
             assertEquals("", shell.run("say 7 Three & say 99 One & say 0 Meanwhile &"));
-            shell.serve("tidemark serve --config chat.yaml");
+            shell.serve(serve);
 
             String all =
                     "100 rooms on 1, chat/7 (3), chat/99 (1), guest: Hello, moderator: Welcome, erased, guest: Meanwhile";

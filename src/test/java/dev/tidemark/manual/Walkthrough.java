@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * Follows pages as a reader does, in an empty folder and on free ports.
+ * Follows pages as a reader does, on free ports, and in a folder that is empty until {@link #copyExamples}.
  *
  * <ul>
  *   <li>A block after "save this as `NAME`:" becomes that file.
@@ -53,9 +54,27 @@ final class Walkthrough implements AutoCloseable {
         return terminals;
     }
 
+    String withOurPorts(String text) {
+        return PORT.matcher(text).replaceAll(port -> String.valueOf(ports.get(port.group())));
+    }
+
+    /** Makes the folder look like a clone to the files of {@code docs/examples}. Only their ports change. */
+    void copyExamples() throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("docs/examples"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Path copy = folder.resolve(file);
+                Files.createDirectories(copy.getParent());
+                Files.writeString(Files.copy(file, copy), withOurPorts(Files.readString(file)));
+            }
+        }
+        for (String clients : List.of("package.json", "src")) {
+            Files.createSymbolicLink(folder.resolve(clients), Path.of(clients).toAbsolutePath());
+        }
+    }
+
     /** Takes all steps of a page, or of a part of one. */
     void follow(String markdown) throws IOException {
-        String text = PORT.matcher(markdown).replaceAll(port -> String.valueOf(ports.get(port.group())));
+        String text = withOurPorts(markdown);
         List<MatchResult> steps = STEP.matcher(text).results().toList();
         int compared = 0;
         for (MatchResult step : steps) {

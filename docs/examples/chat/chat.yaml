@@ -1,0 +1,4 @@
+http:
+  allowed_origins: ["http://127.0.0.1:8000"]
+auth:
+  jwt: { key: public.pem, manage: true }
