@@ -10,6 +10,15 @@
  * pieces.
  *
  * <p><b>Compressed messages don't refer to earlier ones</b>, so one compression serves all subscribers.
+ *
+ * <p><b>Ids show where an append ends</b> ({@code AppendEnds}), because a stored marker would be a new format, and
+ * older data would lack it.
+ *
+ * <p><b>{@code verify} has a route of its own</b>, because ordinary reads show no ordinals and files.
+ *
+ * <p><b>Tests compare every exchange with {@code /openapi.yaml}.</b> They use {@code vertx-json-schema}, because
+ * {@code vertx-openapi} doesn't know NDJSON. The file avoids forms that spoil generated clients, such as {@code oneOf}.
+ * {@code ApiDocumentRulesTest} lists them.
  */
 @NullMarked
 @CheckReturnValue

@@ -40,6 +40,16 @@
  *
  * <p><b>A frontier also moves by monotonic time</b>, so that an unused stripe doesn't hold back the others while ids
  * are ahead of the clock. A clean stop records each stream's frontier, because a common one would make new events late.
+ *
+ * <p><b>A lifetime counts from the newest id</b>, so an append stores nothing more. A time is written into the record
+ * only by imports, changes of a lifetime, renewing reads, and uses during a doubted jump of the clock.
+ *
+ * <p><b>An expiry is decided while no append runs</b> ({@code AppendGate}), under the lock of the stream's name. A
+ * writer that comes meanwhile waits, and then finds the old stream or creates a new one.
+ *
+ * <p><b>The registry in Redis lists the streams that are awake</b>, and so does the file of acknowledgements. Only for
+ * these streams are missing keys a loss. The registry also lists the queue itself, so that a start notices its loss. A
+ * stream keeps its keys in Redis until the queue's index has its newest entry.
  */
 @NullMarked
 @CheckReturnValue

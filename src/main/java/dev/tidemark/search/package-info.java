@@ -6,6 +6,10 @@
  *
  * <p><b>Cursors are sent at intervals of time</b>, not after a number of events. Otherwise the cursor of a quiet stream
  * would lag.
+ *
+ * <p><b>Only the node that responds applies a filter exactly.</b> The archive and other nodes only thin their pages,
+ * and keep the last event that they checked. So cursors, gaps and merges work as they do without a filter. The archive
+ * filters a block before it renders events, on workers that take at most half of the cores.
  */
 @NullMarked
 @CheckReturnValue

@@ -11,6 +11,10 @@
  * does no harm, so members need no tombstones. The head checks which record each member has applied. A new owner also
  * asks the head, and ends a member whose head has a tombstone in the tier. A failed creation leaves no work for later,
  * because the next attempt has the same id.
+ *
+ * <p><b>A member that reaches a position promises</b> to assign no id at or below it. It promises only below its id
+ * reservation, and a hand-over passes its frontier on, so the promise outlives the owner. The position always comes
+ * from a member, because a client could otherwise move the ids.
  */
 @NullMarked
 @CheckReturnValue

@@ -1,8 +1,9 @@
 package dev.tidemark.archive.queue;
 
-import static dev.tidemark.archive.format.LengthWord.aligned;
-import static dev.tidemark.archive.format.LengthWord.META_DATA;
 import static dev.tidemark.archive.format.LengthWord.END_OF_FILE;
+import static dev.tidemark.archive.format.LengthWord.META_DATA;
+import static dev.tidemark.archive.format.LengthWord.aligned;
+
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollFiles;

@@ -1,8 +1,8 @@
 package dev.tidemark.archive.queue;
 
-import dev.tidemark.archive.format.LengthWord;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.format.ExcerptCodec;
+import dev.tidemark.archive.format.LengthWord;
 import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.event.id.Position;
@@ -278,7 +278,8 @@ public final class FrameRepair {
         int end = Math.max(framedEnd(lastOffset), after(Math.max(from, lastOffset), FILLER_BYTES));
         for (int at = end; has(at + FRAME_BYTES); at += FRAME_BYTES) {
             int word = bytes.getInt(at);
-            if (word != 0 && (word != LengthWord.END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
+            if (word != 0
+                    && (word != LengthWord.END_OF_FILE || (has(at + 2 * FRAME_BYTES) && bytes.getInt(at + 4) != 0))) {
                 end = at + FRAME_BYTES;
             }
         }

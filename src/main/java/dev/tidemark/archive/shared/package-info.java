@@ -47,6 +47,22 @@
  *
  * <p><b>An index repeats the headers of entries</b>, and a start reads only the index. It also shows which streams a
  * damaged entry held, and that the entry had been fsynced.
+ *
+ * <p><b>In a cluster, Redis or the tier has each young stream.</b> A stream leaves Redis only when the tier has its
+ * newest entry, and is opened for each change of its record. A deletion's tombstone leaves Redis after the queue is
+ * copied. {@code QueueCatchUp} adds what Redis knows to the next owner's copy.
+ *
+ * <p><b>Each owner writes different entries into the queue.</b> So only those segments count from which the newest
+ * owner continued. A new owner uploads one entry before it serves, so that no late upload of an earlier owner counts.
+ *
+ * <p><b>The tier needs both queue and folder.</b> A copy of the queue allows trims only if the tier also has the
+ * stream's folder up to the base. So a new tier gets the folders of idle streams too. The row of a direct stream is
+ * dropped once the tier has the folder. If the stream is deleted before that, its entry becomes a tombstone, which
+ * stays as long as the folder's tombstone. Otherwise a part of the folder could come back from the tier.
+ *
+ * <p><b>A young archive fails with NOT_FOUND from its tombstone on</b>, a moment before its stream counts as deleted.
+ * Reads pass that on as 404, folds and audits don't count it as a failure, and a writer waits for the end of the
+ * deletion.
  */
 @NullMarked
 @CheckReturnValue

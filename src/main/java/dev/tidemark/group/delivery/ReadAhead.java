@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #read} reads a page of the stream, and appends it to the buffer as <i>items</i>, in stream order. An
  *       item is a run of events to deliver, a gap, or a run of events that the group skips.
  *   <li>If the group has the setting {@code delay}, the items first wait in a second queue. {@link #admitDue} moves
- *       them on when the delay is over. An item is then <i>due</i>. That isn't the glossary's sense, which is about
+ *       them on when the delay is over. An item is then <i>due</i>. That isn't the manual's sense, which is about
  *       pending events: the group hasn't passed these events yet.
  *   <li>{@link #take} removes items from the front. The caller moves the group's position to the end of the last one.
  * </ol>

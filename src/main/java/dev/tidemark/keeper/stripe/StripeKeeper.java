@@ -54,7 +54,7 @@ import org.slf4j.LoggerFactory;
  *   any state ─> CLOSED    by close(), or after an unexpected exception
  * </pre>
  *
- * <p>PARTED is the state that the glossary calls <i>cut off</i>. A lost connection leaves the outcome of the appends in
+ * <p>PARTED is the state that comments call <i>cut off</i>. A lost connection leaves the outcome of the appends in
  * flight unknown. So the stripe is fenced before anything else is appended: Redis then refuses whatever the old
  * connection may still deliver. After that, the keeper reads what Redis really holds, acknowledges the appends that are
  * there, and sends the others again.

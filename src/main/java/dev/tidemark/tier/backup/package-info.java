@@ -2,6 +2,11 @@
  * Backup and restore. {@code BackupJob} pulls streams from a server, {@code Backup} stores them in the tier's format,
  * and {@code BackupCheck} verifies the result. {@code Restore} fills a data directory from a backup or a tier.
  * Both take the streams, and all findings about missing objects, from the {@code Inventory}.
+ *
+ * <p><b>A restore that accepts a loss starts as after a kill</b>, with keys above the old server's ids. A clean start
+ * would let new ids fall below old cursors.
+ *
+ * <p><b>Backups are pulled over HTTP</b>, so the server writes to no path that a client names.
  */
 @NullMarked
 @CheckReturnValue

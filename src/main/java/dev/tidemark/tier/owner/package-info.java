@@ -1,6 +1,11 @@
 /**
  * The tier as its owner uses it: uploads, retention, deletions, and reads of events that the local archive lacks. A
  * stream's <i>safe mark</i> is the position up to which it is uploaded and confirmed.
+ *
+ * <p><b>Retention waits for the tier.</b> The copy can have no hole, so one file that is pruned early would cost all
+ * older events. Files that move to the tier are pruned like others, so recovery needs no second state. The data
+ * directory records that it needs its tier, because an unmounted disk would otherwise make old events look expired.
+ * Files of adopted streams stay on disk, because their ids needn't be times and their history may be renamed.
  */
 @NullMarked
 @CheckReturnValue

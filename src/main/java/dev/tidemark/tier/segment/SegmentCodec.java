@@ -40,7 +40,7 @@ import java.util.zip.Inflater;
  * <p>The epoch is the number of the tier's owner that wrote the segment. <i>Packed</i> means as stored, usually
  * deflated. A reader begins with the tail, which has the foot's length.
  *
- * <p>A <i>block</i> is here a part of a segment that can be read and checked alone. It isn't the glossary's block of
+ * <p>A <i>block</i> is here a part of a segment that can be read and checked alone. It isn't the archive's block of
  * compressed events, but its excerpts may be such blocks. Blocks hold whole excerpts, as {@code ExcerptCodec} writes
  * them: first a waypoint, last a checkpoint of the producers if there are any.
  *
