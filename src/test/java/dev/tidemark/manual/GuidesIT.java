@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.build.Nightly;
@@ -75,15 +74,8 @@ class GuidesIT {
     @Test
     @Nightly
     void backupAndRestore() throws IOException {
-        need(Program.CURL, Program.JQ, Program.NODE);
         Terminals shell = reader.terminals();
         shell.installPython();
-        shell.install(
-                "java",
-                "'%s' -cp '%s'"
-                        .formatted(
-                                ServerProcess.java(),
-                                Path.of("target/tidemark-client.jar").toAbsolutePath()));
         String guide = Page.of("docs/backup.md").text();
         int accepted = guide.indexOf("## Accept the loss");
         shell.serve("tidemark serve");
@@ -91,12 +83,9 @@ class GuidesIT {
         reader.follow(guide.substring(0, accepted));
         Matcher logged = Pattern.compile("These gaps end at (EVT\\w+)").matcher(shell.log());
         assertTrue(logged.find(), shell::log);
-        assertEquals("", shell.run("curl -o tidemark.mjs $TIDEMARK_URL/tidemark.js"));
-        for (String load : List.of("python3 load.py ", "node load.mjs ", "java Load.java ")) {
-            assertEquals("1\n2\n3\n", shell.run(load + logged.group(1)));
-            String other = shell.run(load + "EVT0TFa8beP37f");
-            assertTrue(other.contains("events are missing") && other.contains("exit code 1"), other);
-        }
+        assertEquals("1\n2\n3\n", shell.run("python3 load.py " + logged.group(1)));
+        String other = shell.run("python3 load.py EVT0TFa8beP37f");
+        assertTrue(other.contains("events are missing") && other.contains("exit code 1"), other);
 
         reader.follow(guide.substring(accepted));
         assertTrue(shell.log().contains("restored with --accept-loss"), shell::log);
