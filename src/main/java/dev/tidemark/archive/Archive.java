@@ -346,10 +346,20 @@ public final class Archive implements AutoCloseable {
         stream(record).verifyFolder();
     }
 
-    /** Like {@link #verify}, but accepts a folder that was removed by hand. */
+    /** Like {@link #verify}, but accepts a folder that was removed by hand, or whose record is damaged since the start. */
     public void verifyUnlessGone(StreamRecord record) {
-        if (Files.exists(folderOf(root, record.id()))) {
+        Path folder = folderOf(root, record.id());
+        if (Files.exists(folder) && !(absent.contains(record.id()) && hasDamagedRecord(folder))) {
             verify(record);
+        }
+    }
+
+    private static boolean hasDamagedRecord(Path folder) {
+        try {
+            var unused = StreamRecords.read(folder);
+            return false;
+        } catch (IOException damaged) {
+            return true;
         }
     }
 

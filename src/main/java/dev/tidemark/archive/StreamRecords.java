@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -127,8 +128,10 @@ public final class StreamRecords {
         /**
          * Returns this listing with the streams of its bad folders marked as absent, unless it has their names. Such a
          * stream would otherwise look deleted to readers, writers and backups.
+         *
+         * @param isReplaced true if a stream in the shared queue has the name, and another generation
          */
-        public Listing withUnreadable() {
+        public Listing withUnreadable(Predicate<StreamId> isReplaced) {
             if (bad.isEmpty()) {
                 return this;
             }
@@ -141,8 +144,9 @@ public final class StreamRecords {
                         String.valueOf(Disk.directoryOf(one.folder()).getFileName()));
                 Generation generation =
                         Generation.parseOrNull(String.valueOf(one.folder().getFileName()));
-                if (name != null && generation != null && !name.isShared() && taken.add(name)) {
-                    all.add(new StreamRecord(new StreamId(name, generation), Map.of(), 0, false));
+                StreamId id = name == null || generation == null ? null : new StreamId(name, generation);
+                if (id != null && !id.name().isShared() && !isReplaced.test(id) && taken.add(id.name())) {
+                    all.add(new StreamRecord(id, Map.of(), 0, false));
                 }
             }
             return new Listing(streams, unfinished, all, bad);

@@ -184,4 +184,10 @@ public final class QueueCatalog implements YoungStreams {
         Row row = rows.takeDue(nowMs);
         return row == null ? null : new StreamName(row.name);
     }
+
+    /** True if a stream of the queue has this stream's name, and another generation. */
+    public boolean hasOtherOfName(StreamId stream) {
+        YoungStreams.Young young = find(stream.name());
+        return young != null && !young.record().id().equals(stream);
+    }
 }

@@ -114,7 +114,8 @@ public final class SharedFiles implements Folders {
         Path needed = data.path().resolve(NEEDED);
         if (there == null && Files.exists(needed)) {
             throw new IllegalStateException("the shared queue, which has the young streams, isn't in " + data.archive()
-                    + ": perhaps its disk isn't mounted. Put it back. If nobody needs these streams any more, remove "
+                    + ": perhaps its disk isn't mounted. " + recordFile(found)
+                    + " is missing or damaged. Put it back. If nobody needs these streams any more, remove "
                     + needed);
         }
         boolean hasPieces = there != null && there.storedFormat() >= StoredFormat.PIECES;
@@ -264,6 +265,16 @@ public final class SharedFiles implements Folders {
         String name = String.valueOf(file.getFileName());
         int end = name.indexOf(RollFiles.SUFFIX + ".");
         return end < 0 ? RollFiles.NONE : RollFiles.HOURLY.cycleOf(name.substring(0, end) + RollFiles.SUFFIX);
+    }
+
+    /** The path of the queue's record below the archive. Only the index can show the generation. */
+    private static String recordFile(Collection<StreamRecord> found) {
+        StreamRecord index = named(found, StreamName.SHARED_INDEX);
+        return String.join(
+                "/",
+                StreamName.SHARED_QUEUE.diskName(),
+                index == null ? "*" : index.id().generation().toString(),
+                StreamRecords.FILE);
     }
 
     private static @Nullable StreamRecord named(Collection<StreamRecord> found, StreamName name) {

@@ -147,8 +147,8 @@ public final class LocalState implements ShardState {
                                         data,
                                         live.result(),
                                         records,
-                                        unlessSpread(
-                                                folders.comparedWith(others).withUnreadable()),
+                                        unlessSpread(folders.comparedWith(others)
+                                                .withUnreadable(onDisk.queue().catalog()::hasOtherOfName)),
                                         archive,
                                         null,
                                         Evidence.Claims.NONE,

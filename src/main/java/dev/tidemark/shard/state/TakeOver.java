@@ -398,6 +398,9 @@ public final class TakeOver {
         /** The records and tombstones that Redis has. */
         private volatile Future<Map<StreamId, StreamRecord>> known = notAsked();
 
+        /** The streams that {@link #known} lacks, because their records in Redis are damaged. */
+        private volatile DamagedDescriptions damaged = new DamagedDescriptions();
+
         /** The text of the id reservation in Redis; empty if there is none. */
         private volatile Future<String> reserved = notAsked();
 
@@ -492,8 +495,10 @@ public final class TakeOver {
             Future<Map<String, String>> registered = liveLog.registered();
             reserved = liveLog.reserved();
             Future<Collection<String>> tombstones = liveLog.tombstones();
+            damaged = new DamagedDescriptions();
             known = Future.all(registered, tombstones)
-                    .compose(read -> vertx.executeBlocking(() -> records(registered.result(), tombstones.result())));
+                    .compose(read ->
+                            vertx.executeBlocking(() -> records(registered.result(), tombstones.result(), damaged)));
             // The voucher is trusted only if no loss is suspected, and the last claim in Redis has the epoch just
             // before this one. If an epoch is missing in between, its owner may have served on another Redis.
             vouched = doubted || liveLog.claimBefore() != epoch - 1
@@ -587,7 +592,8 @@ public final class TakeOver {
         @Override
         public Future<Boolean> isInterim(Future<?> claim) {
             // An interim owner needs a voucher and a reservation, and isn't needed if the archives are prepared.
-            if (isPrepared() || vouched.result().isEmpty() || reserved.result().isEmpty()) {
+            // It has only the records in Redis, so it would take the name of a damaged one for unused.
+            if (isPrepared() || vouched.result().isEmpty() || reserved.result().isEmpty() || !damaged.isEmpty()) {
                 return Future.succeededFuture(false);
             }
             // Serve as an interim owner if fetching would take long: there are many streams, or the tier doesn't accept
@@ -700,9 +706,14 @@ public final class TakeOver {
                 Objects.requireNonNull(restore).tombstones().forEach(records::deleted);
                 OpenedState.Young rest = addRest(data, records);
                 young = rest;
+                damaged.reserve(
+                        data.archive(),
+                        Stream.concat(ofTier().records().stream(), records.all().stream())
+                                .toList(),
+                        name -> rest.queue().catalog().find(name) != null);
                 folders = new FolderReconciler(rest.queue())
                         .of(DiskStart.list(new StreamRecords(data.archive(), machine.disk()), machine.clock()))
-                        .withUnreadable();
+                        .withUnreadable(rest.queue().catalog()::hasOtherOfName);
                 return mark != null;
             });
         }
@@ -736,7 +747,8 @@ public final class TakeOver {
     }
 
     /** The records that Redis has. A tombstone overrides its stream's entry in the registry. */
-    private static Map<StreamId, StreamRecord> records(Map<String, String> registered, Collection<String> tombstones)
+    private static Map<StreamId, StreamRecord> records(
+            Map<String, String> registered, Collection<String> tombstones, DamagedDescriptions damaged)
             throws IOException {
         Map<StreamId, StreamRecord> records = new HashMap<>();
         registered.forEach((name, description) -> {
@@ -744,7 +756,7 @@ public final class TakeOver {
             if (record != null) {
                 records.put(record.id(), record);
             } else {
-                LOG.error("Redis has a damaged record of the stream {}, so only the tier's record counts", name);
+                damaged.add(name, description);
             }
         });
         for (String text : tombstones) {
