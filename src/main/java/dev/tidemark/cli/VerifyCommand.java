@@ -139,6 +139,7 @@ final class VerifyCommand implements Callable<Integer> {
             }
             if (only == null) {
                 verify.badFolders().forEach(bad -> print(bad, null));
+                verify.vanishedStreams().forEach(missing -> print(missing, null));
             }
             verify.missingFolders(name -> only == null || name.owner().value().equals(only))
                     .forEach(missing -> print(missing, null));

@@ -6,6 +6,8 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.check.ArchiveCheck;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.Disk;
+import dev.tidemark.archive.data.VanishedStreams;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.CheckProgress;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The check of a data directory that no server uses. Locks servers out while reading, and writes nothing there. All
@@ -102,6 +105,33 @@ public final class OfflineVerify implements AutoCloseable {
                 .filter(base -> base.getValue().watermark().isAfter(Position.ZERO) && !isDeleted(base.getKey()))
                 .map(base -> belowBase(base.getKey(), base.getValue().watermark(), "is missing"))
                 .toList();
+    }
+
+    /** Findings for the streams with acknowledged events of which the archive has no trace, not even the name. */
+    public List<Finding> vanishedStreams() {
+        try {
+            List<Generation> present = new ArrayList<>();
+            Stream.concat(queue.streams().stream(), queue.deleted().stream())
+                    .forEach(stream -> present.add(stream.generation()));
+            Stream.concat(listing.streams().stream(), listing.unfinished().stream())
+                    .forEach(record -> present.add(record.id().generation()));
+            listing.bad().stream()
+                    .flatMap(bad -> Stream.ofNullable(
+                            Generation.parseOrNull(String.valueOf(bad.folder().getFileName()))))
+                    .forEach(present::add);
+            return VanishedStreams.in(Disk.directoryOf(data.archive()), present).entrySet().stream()
+                    .map(stream -> new Finding(
+                            Finding.Kind.MISSING,
+                            "",
+                            Finding.NONE,
+                            stream.getValue(),
+                            "the folder archive/*/" + stream.getKey() + " is missing, whose stream had events up to "
+                                    + stream.getKey().idText(stream.getValue()) + "; a start names the stream"))
+                    .toList();
+        } catch (IOException | ArchiveException e) {
+            return List.of(new Finding(
+                    Finding.Kind.UNREADABLE, "", Finding.NONE, Position.ZERO, String.valueOf(e.getMessage())));
+        }
     }
 
     private static Finding belowBase(StreamId stream, Position base, String state) {

@@ -121,7 +121,8 @@ public final class RepeatedMain {
                 thread.interrupt();
                 ((LoggerContext) LoggerFactory.getILoggerFactory()).resetTurboFilterList();
             }
-            if (thread.getName().matches("(tidemark|vert\\.?x|test-clock).*")) {
+            // The client's timer belongs to no run. It waits for the end of idle connections.
+            if (thread.getName().matches("(tidemark(?!-timer)|vert\\.?x|test-clock).*")) {
                 thread.join(THREAD_END_MS);
                 if (thread.isAlive()) {
 

@@ -8,12 +8,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /**
  * The file of the data directory with each stripe's newest acknowledged entry. Redis may lose its newest entries
@@ -104,6 +107,23 @@ public final class AcknowledgedFile implements AutoCloseable {
         } catch (IOException e) {
             throw Disk.failed("what was acknowledged last can't be read from " + file, e);
         }
+    }
+
+    /**
+     * Reads the newest entry of each stripe that has a slot, by the stripe's key; see {@link #slot}. Changes nothing.
+     * Empty if there is no usable file.
+     */
+    static NavigableMap<Long, Position> read(Path file) throws IOException {
+        NavigableMap<Long, Position> entries = new TreeMap<>();
+        ByteBuffer bytes = ByteBuffer.wrap(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+        if (bytes.limit() >= SLOT_BYTES && bytes.getLong(0) == FORMAT) {
+            for (int at = SLOT_BYTES; at + SLOT_BYTES <= bytes.limit(); at += SLOT_BYTES) {
+                if (bytes.getLong(at) != 0) {
+                    entries.put(bytes.getLong(at), position(Math.max(0, bytes.getLong(at + Long.BYTES))));
+                }
+            }
+        }
+        return entries;
     }
 
     /** True if the file has all acknowledgements of the previous process, because the machine hasn't stopped since. */
