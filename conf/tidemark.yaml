@@ -119,7 +119,7 @@ redis:
   # redis-cli -s DATA/redis/redis.sock. (--redis)
   url: none
   # An event is acknowledged only when so many replicas of that Redis have it, too. 0 to 10.
-  # auto: 1 in a cluster, else 0.
+  # auto: in a cluster all replicas, and 1 while another lags. Else 0.
   replicas: auto
   # While there have been fewer replicas for 3 seconds:
   #   accept  events are acknowledged without replicas, and archived at once

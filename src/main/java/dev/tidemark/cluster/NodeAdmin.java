@@ -7,11 +7,11 @@ import dev.tidemark.cluster.ClusterStatus.TierCheck;
 import dev.tidemark.cluster.NodeStatus.Contact;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.SystemErrors;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.WorkerExecutor;
 import io.vertx.core.json.JsonObject;
-import java.net.ConnectException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -95,13 +95,8 @@ public final class NodeAdmin implements ClusterAdmin {
                             ? new NodeStatus(member, Contact.REPORTED, report)
                             : new NodeStatus(member, Contact.ENDED, null);
                 })
-                .otherwise(
-                        failure -> new NodeStatus(member, isRefusal(failure) ? Contact.ENDED : Contact.SILENT, null));
-    }
-
-    private static boolean isRefusal(Throwable failure) {
-        return failure instanceof ConnectException
-                && String.valueOf(failure.getMessage()).contains("refused");
+                .otherwise(failure -> new NodeStatus(
+                        member, SystemErrors.isRefusedConnection(failure) ? Contact.ENDED : Contact.SILENT, null));
     }
 
     private synchronized Future<TierCheck> checkTier() {

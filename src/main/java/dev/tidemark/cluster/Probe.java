@@ -1,10 +1,10 @@
 package dev.tidemark.cluster;
 
+import dev.tidemark.runtime.SystemErrors;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
 import io.vertx.core.net.NetClientOptions;
-import java.net.ConnectException;
 import java.net.URI;
 
 /** Tests if a process still listens on an address. */
@@ -37,8 +37,7 @@ public interface Probe {
             public Future<Boolean> accepts(String url) {
                 return client.connect(URI.create(url).getPort(), URI.create(url).getHost())
                         .compose(socket -> socket.close().map(true))
-                        .recover(error -> error instanceof ConnectException
-                                        && String.valueOf(error.getMessage()).contains("refused")
+                        .recover(error -> SystemErrors.isRefusedConnection(error)
                                 ? Future.succeededFuture(false)
                                 : Future.failedFuture(error));
             }

@@ -415,6 +415,11 @@ public final class IdReservation {
         return lastError;
     }
 
+    /** True while a write of the limit waits for object storage, which may be far away, and hasn't failed. */
+    public boolean waitsForTier() {
+        return lastError.isEmpty() && store.waitsForTier();
+    }
+
     /** Records that ids up to {@code ms} were assigned. */
     public void used(long ms) {
         if (ms > usedMs.get()) {
@@ -485,6 +490,11 @@ public final class IdReservation {
          */
         default long clockLeadMs() {
             return 0;
+        }
+
+        /** True while a write waits for object storage. */
+        default boolean waitsForTier() {
+            return false;
         }
 
         /** The highest limit that was ever stored; 0 if that is unknown. */

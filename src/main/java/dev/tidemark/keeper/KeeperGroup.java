@@ -81,8 +81,17 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
 
     /** Starts the keepers; completes when all are connected, fails if one can't connect now. */
     public Future<Void> start(ArchivedState archive) {
-        keepers = Stream.generate(() -> new KeeperVerticle(newKeeper.apply(archive)))
+        return start(archive, Durability.UNKNOWN);
+    }
+
+    /** Starts the keepers of a shard. */
+    public Future<Void> start(ArchivedState archive, Durability durability) {
+        keepers = Stream.generate(() -> newKeeper.apply(archive))
                 .limit(count)
+                .map(keeper -> {
+                    keeper.loop.durability = durability;
+                    return new KeeperVerticle(keeper);
+                })
                 .toList();
         memory.join();
         return Future.all(keepers.stream()

@@ -44,6 +44,10 @@ public final class KeeperLoop {
     public final Clock clock;
     public final KeeperLimits limits;
     public final ArchivedState archive;
+
+    /** Set before the loop starts. */
+    public Durability durability = Durability.UNKNOWN;
+
     public final IdReservation reservation;
     public final MemoryEviction memory;
     public final KeeperCounters counters;

@@ -69,6 +69,9 @@ public final class KeeperStream implements LiveStream {
          */
         public volatile boolean isLossOnlyInRedis;
 
+        /** True while the stripe's fence marks the loss of events that this process still has. */
+        public volatile boolean marksRepairableLoss;
+
         /** True while the stripe accepts appends, and the live log can be read. */
         public volatile boolean isReachable;
         /** The event loop of the keeper; null if the stripe was never used. */
@@ -324,6 +327,11 @@ public final class KeeperStream implements LiveStream {
      */
     public boolean isCutOff() {
         return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot.isOpen());
+    }
+
+    /** True if the next owner would report a gap, although this one has the events. */
+    public boolean marksRepairableLoss() {
+        return !allStripes(stripe -> !stripe.marksRepairableLoss || !stripe.snapshot.isOpen());
     }
 
     @Override

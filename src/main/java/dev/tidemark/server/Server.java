@@ -4,6 +4,7 @@ import dev.tidemark.archive.Archive;
 import dev.tidemark.runtime.CheckedClock;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.OperatingSystem;
+import dev.tidemark.runtime.SystemErrors;
 import dev.tidemark.server.config.Configuration;
 import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
@@ -143,6 +144,7 @@ public final class Server {
 
     /** Creates a Vert.x instance with so many event loops. */
     private static Vertx vertx(int loops) {
+        SystemErrors.prepare();
         // Read files from the class path as they are. Vert.x would unpack them to a temporary folder, which a kill
         // leaves behind.
         VertxOptions options = new VertxOptions()

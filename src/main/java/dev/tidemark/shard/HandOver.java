@@ -55,6 +55,14 @@ public final class HandOver {
         Future<Void> upload();
 
         /**
+         * Gives the stripes a moment to replace the fences that mark a loss in Redis, if the tier has their events. Never
+         * fails.
+         */
+        default Future<?> removeLossMarks() {
+            return Future.succeededFuture();
+        }
+
+        /**
          * Stops each keeper whose appends all have their responses. True if all keepers have stopped. Fails if the
          * remaining appends will never get a response.
          */
@@ -113,7 +121,8 @@ public final class HandOver {
      */
     public Future<Void> release() {
         return (shard.hasEventsOnlyHere() ? rescue() : Future.<Void>succeededFuture())
-                .transform(tried -> releaseWhenQuiet());
+                .transform(tried -> shard.removeLossMarks())
+                .transform(removed -> releaseWhenQuiet());
     }
 
     private Future<Void> releaseWhenQuiet() {

@@ -79,6 +79,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -414,7 +415,7 @@ public final class Shard {
         steps.undoBy(storage::close);
         steps.undoBy(keepers::stop);
         return storage.deploy(deployed)
-                .compose(running -> keepers.start(storage.archived()))
+                .compose(running -> keepers.start(storage.archived(), storage.durability()))
                 .compose(running -> vertx.deployVerticle(retention, new DeploymentOptions()))
                 .onSuccess(deployed::accept)
                 .compose(running -> sources.deploy(adoption, deployed))
@@ -499,7 +500,9 @@ public final class Shard {
      */
     public Future<?> foldRest(long timeoutMs) {
         endCopying();
-        return sources.stop().transform(stopped -> storage.foldRemaining(timeoutMs));
+        return sources.stop()
+                .transform(stopped -> storage.foldRemaining(timeoutMs))
+                .eventually(this::awaitOrdinaryFences);
     }
 
     /**
@@ -520,12 +523,25 @@ public final class Shard {
 
     /** Completes once no stripe is cut off from Redis. Fails after {@code withinMs}. */
     private Future<Void> resumed(long withinMs) {
-        if (!isCutOff()) {
-            return Future.succeededFuture();
-        }
-        return withinMs <= 0
-                ? Future.failedFuture("a stream is cut off from Redis")
-                : vertx.timer(HandOver.QUIET_POLL_MS).compose(later -> resumed(withinMs - HandOver.QUIET_POLL_MS));
+        return until(() -> !isCutOff(), withinMs)
+                .compose(hasResumed ->
+                        hasResumed ? Future.succeededFuture() : Future.failedFuture("a stream is cut off from Redis"));
+    }
+
+    /** Waits briefly for the stripes that still have to replace a fence which marks a loss. */
+    private Future<Boolean> awaitOrdinaryFences() {
+        BooleanSupplier areOrdinary = () -> streams.view().stream().noneMatch(KeeperStream::marksRepairableLoss);
+        return areOrdinary.getAsBoolean() || storage.hasEventsOnlyHere()
+                ? Future.succeededFuture(false)
+                : until(() -> areOrdinary.getAsBoolean() && !isCutOff(), HandOver.CONFIRM_MS);
+    }
+
+    /** Polls a condition. False if it doesn't hold in time. */
+    private Future<Boolean> until(BooleanSupplier holds, long withinMs) {
+        boolean isMet = holds.getAsBoolean();
+        return isMet || withinMs <= 0
+                ? Future.succeededFuture(isMet)
+                : vertx.timer(HandOver.QUIET_POLL_MS).compose(later -> until(holds, withinMs - HandOver.QUIET_POLL_MS));
     }
 
     /** The steps for a stop after which another owner continues. */
@@ -764,6 +780,11 @@ public final class Shard {
         @Override
         public Future<Void> upload() {
             return storage.upload();
+        }
+
+        @Override
+        public Future<?> removeLossMarks() {
+            return awaitOrdinaryFences();
         }
 
         @Override

@@ -110,6 +110,11 @@ public final class ShardIds {
             return 0;
         }
 
+        /** True while a reservation waits for its copy in the tier. */
+        default boolean waitsForTier() {
+            return false;
+        }
+
         /**
          * Starts the store's background work, once the shard serves.
          *
@@ -216,6 +221,11 @@ public final class ShardIds {
                     @Override
                     public long clockLeadMs() {
                         return store.clockLeadMs();
+                    }
+
+                    @Override
+                    public boolean waitsForTier() {
+                        return store.waitsForTier();
                     }
 
                     @Override

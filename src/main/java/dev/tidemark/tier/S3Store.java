@@ -19,11 +19,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import javax.net.ssl.TrustManager;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -49,10 +54,18 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * machines and containers.
  */
 final class S3Store implements ObjectStore {
+    private static final Logger LOG = LoggerFactory.getLogger(S3Store.class);
+
     /** Longest time in which no byte of a request or its response may move. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
     private static final int TRIES_MAX = 3;
+
+    /**
+     * Time limits for the first attempts of a request below {@link TierOwner#OWNERS}. Appends may wait for these small
+     * requests, and a repeat is usually quicker than one that hangs. The last attempt has the usual limits.
+     */
+    private static final List<Duration> URGENT_LIMITS = List.of(Duration.ofSeconds(2), Duration.ofSeconds(4));
     /** The JDK's property for the number of unused connections that it keeps for each host, 5 by default. It is read once. */
     private static final String KEPT_CONNECTIONS = "http.maxConnections";
 
@@ -166,6 +179,25 @@ final class S3Store implements ObjectStore {
         }
     }
 
+    /** Sends a request for an object or a folder. The second argument of {@code call} limits the attempt's time. */
+    private <T> T call(String what, String name, BiFunction<S3Client, AwsRequestOverrideConfiguration, T> call)
+            throws IOException {
+        return call(what, client -> {
+            for (Duration limit : name.startsWith(TierOwner.OWNERS) ? URGENT_LIMITS : List.<Duration>of()) {
+                try {
+                    return call.apply(
+                            client,
+                            AwsRequestOverrideConfiguration.builder()
+                                    .apiCallTimeout(limit)
+                                    .build());
+                } catch (ApiCallTimeoutException slow) {
+                    LOG.debug("{} is asked again to {}", url, what, slow);
+                }
+            }
+            return call.apply(client, AwsRequestOverrideConfiguration.builder().build());
+        });
+    }
+
     private static String code(S3Exception e) {
         return e.awsErrorDetails() == null
                 ? ""
@@ -188,8 +220,10 @@ final class S3Store implements ObjectStore {
         String md5 = StoreUrl.md5(content);
         var unused = call(
                 "store " + name,
-                client -> client.putObject(
+                name,
+                (client, limit) -> client.putObject(
                         object -> object.bucket(url.bucket())
+                                .overrideConfiguration(limit)
                                 .key(url.prefix() + name)
                                 .contentMD5(md5),
                         RequestBody.fromFile(content)));
@@ -233,7 +267,9 @@ final class S3Store implements ObjectStore {
         }
         byte[] bytes = call(
                 "give " + name,
-                client -> client.getObjectAsBytes(object -> object.bucket(url.bucket())
+                name,
+                (client, limit) -> client.getObjectAsBytes(object -> object.bucket(url.bucket())
+                                .overrideConfiguration(limit)
                                 .key(url.prefix() + name)
                                 .range("bytes=" + from + "-" + (from + length - 1)))
                         .asByteArrayUnsafe());
@@ -255,7 +291,9 @@ final class S3Store implements ObjectStore {
             String from = token;
             ListObjectsV2Response page = call(
                     "list " + prefix,
-                    client -> client.listObjectsV2(query -> query.bucket(url.bucket())
+                    prefix,
+                    (client, limit) -> client.listObjectsV2(query -> query.bucket(url.bucket())
+                            .overrideConfiguration(limit)
                             .prefix(url.prefix() + prefix)
                             .continuationToken(from)
                             .maxKeys(LISTED_MAX)));
@@ -276,10 +314,11 @@ final class S3Store implements ObjectStore {
 
     @Override
     public void delete(String name) throws IOException {
-        var unused = call("delete " + name, client -> {
+        var unused = call("delete " + name, name, (client, limit) -> {
             try {
-                Boolean isHidden = client.deleteObject(
-                                object -> object.bucket(url.bucket()).key(url.prefix() + name))
+                Boolean isHidden = client.deleteObject(object -> object.bucket(url.bucket())
+                                .overrideConfiguration(limit)
+                                .key(url.prefix() + name))
                         .deleteMarker();
                 // A bucket with versions only hides the object, and says so in its response. Remember that for the
                 // warning in health. The returned value is unused.

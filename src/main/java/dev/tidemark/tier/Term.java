@@ -6,8 +6,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The claim in the tier under which a shard's owner serves. Claims are numbered objects, and a new owner stores one
@@ -26,7 +24,6 @@ import org.slf4j.LoggerFactory;
  *     without learning that its claim was stored
  */
 public record Term(String claim, List<String> heirs) {
-    private static final Logger LOG = LoggerFactory.getLogger(Term.class);
 
     /**
      * Maximum number of heirs that are remembered. If a forgotten heir's claim shows up, it is mistaken for a
@@ -104,30 +101,21 @@ public record Term(String claim, List<String> heirs) {
     }
 
     /**
-     * Stores a copy of the shard's id reservation, and removes the earlier copies. Any later owner finds the copy if
-     * this succeeds. Blocking I/O.
+     * Stores a copy of the shard's id reservation. Any later owner finds the copy if this succeeds. Blocking I/O.
      *
      * @param next makes the copy from the newest one
      * @param scratch a file that may be written and removed
+     * @return the names of the earlier copies, oldest first
      */
-    public void store(ObjectStore store, UnaryOperator<ReservationCopy> next, Path scratch) throws IOException {
+    public List<String> store(ObjectStore store, UnaryOperator<ReservationCopy> next, Path scratch) throws IOException {
         // The first listing confirms the term, and finds the newest copy. The second one, after the write, shows that
         // no successor has listed the tier without seeing the new copy.
         String name = next.apply(confirm(store).copy).name();
         store.putText(name, TierOwner.EMPTY, scratch);
-        for (ObjectStore.Stored object : listUnlessOver(store)) {
-            if (ReservationCopy.isCopy(object.name()) && object.name().compareTo(name) < 0) {
-                removeIfPossible(store, object.name());
-            }
-        }
-    }
-
-    private static void removeIfPossible(ObjectStore store, String outdated) {
-        try {
-            store.delete(outdated);
-        } catch (IOException e) {
-            LOG.debug("{} stays until the next copy", outdated, e);
-        }
+        return listUnlessOver(store).stream()
+                .map(ObjectStore.Stored::name)
+                .filter(other -> ReservationCopy.isCopy(other) && other.compareTo(name) < 0)
+                .toList();
     }
 
     /**

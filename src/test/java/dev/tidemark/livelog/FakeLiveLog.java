@@ -83,8 +83,12 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     /** Number of Redis's restarts. */
     int restarts;
 
-    /** The number of connected replicas. Each has everything. */
+    /** The number of connected replicas. Each has everything, unless it is stalled. */
     public int replicas = 1;
+    /** The number of those replicas that confirm no write, as beyond a partition. */
+    public int stalled;
+    /** False if this server's clients get no majority of the Sentinels for it. */
+    public boolean isElected = true;
     /** Number of times that all connections broke. */
     int breaks;
     /** Null if commands and replies take no time. */
@@ -337,6 +341,12 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
 
     /** Redis restarts with what it held then: connections break. */
     public synchronized void restore(Image image) {
+        continueWith(image);
+        restarts++;
+    }
+
+    /** Takes the data of a {@link #fork}, and stays the same run: connections break. */
+    public synchronized void continueWith(Image image) {
         dropConnections();
         late.clear();
         keys.clear();
@@ -347,7 +357,6 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
         registry.putAll(image.registry());
         texts.clear();
         texts.putAll(image.texts());
-        restarts++;
     }
 
     private static Collection<Command> chosen(Command... commands) {

@@ -103,8 +103,8 @@ public final class FakePrefix implements LiveLog {
     @Override
     public Future<RedisFacts> open(boolean takePrefix) {
         return connectAhead().compose(connected -> {
-            SimulatedReplicas.count(replicas, redis.replicas);
             if (claim == null) {
+                SimulatedReplicas.count(replicas, redis.replicas - redis.stalled);
                 new Link().endOthers();
                 return Future.succeededFuture(present());
             }
@@ -172,6 +172,16 @@ public final class FakePrefix implements LiveLog {
         @Override
         public int replicas() {
             return server.replicas;
+        }
+
+        @Override
+        public int confirming() {
+            return server.replicas - server.stalled;
+        }
+
+        @Override
+        public boolean isElected() {
+            return server.isElected;
         }
 
         @Override
@@ -262,7 +272,8 @@ public final class FakePrefix implements LiveLog {
 
     @Override
     public Future<Void> confirmClaim() {
-        return (claim == null ? Future.succeededFuture() : beat()).compose(ours -> run("confirm", () -> {}));
+        return (claim == null ? Future.succeededFuture() : ifOurs(() -> claim.confirm(shared)))
+                .compose(ours -> run("confirm", () -> {}));
     }
 
     @Override
@@ -354,8 +365,9 @@ public final class FakePrefix implements LiveLog {
             redis.packs.allowed = mayPack;
             return redis.connect(onClosed).onSuccess(made -> {
                 link.appender = (FakeAppender) made;
-                link.appender.refusal = waits ->
-                        claim == null ? Optional.empty() : SimulatedReplicas.refusal(replicas, link.replicas(), waits);
+                link.appender.refusal = waits -> claim == null
+                        ? Optional.empty()
+                        : SimulatedReplicas.refusal(replicas, link.confirming(), waits);
             });
         };
         return closed || claim == null || redis.isAway() ? ifOurs(connect) : after(claim.check(link), link, connect);

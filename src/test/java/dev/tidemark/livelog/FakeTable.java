@@ -15,7 +15,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** One connection to the cluster's table in a {@link FakeLiveLog}. The table is lost and restored with that. Heartbeats leave no trace. */
-public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSupplier isCut) implements ClusterTable {
+public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSupplier isCut, boolean hasSentinels)
+        implements ClusterTable {
     private static final String NODE = "node:";
     private static final String SHARD = "shard:";
     private static final String REMOVED = "removed:";
@@ -42,7 +43,7 @@ public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSuppl
     }
 
     public FakeTable(FakeLiveLog redis, Clock clock, BooleanSupplier isCut) {
-        this(() -> redis, clock, isCut);
+        this(() -> redis, clock, isCut, false);
     }
 
     private FakeLiveLog redis() {
@@ -65,6 +66,11 @@ public record FakeTable(Supplier<FakeLiveLog> primary, Clock clock, BooleanSuppl
 
     @Override
     public Future<Owner> assignShard(int shard, long epoch, String node) {
+        if (hasSentinels && !redis().isElected) {
+            return call(() -> "asked")
+                    .compose(asked -> Future.failedFuture(
+                            new LiveLogException(LiveLogException.Kind.NOT_SENT, "the Sentinels don't agree")));
+        }
         return call(() -> owner(redis().texts
                 .merge(
                         SHARD + shard,

@@ -327,7 +327,7 @@ final class RedisAnswersIT {
                 return Clock.system().monotonicNs() + passedNs.get();
             }
         };
-        RedisSettings settings = RealLiveLog.patient(redis.address()).withReplicas(1, true);
+        RedisSettings settings = RealLiveLog.patient(redis.address()).withReplicas(1, false, true);
         try (RealLiveLog strict = new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
             assertNotNull(await(strict.log().open(false)));
             StripeAppender its = strict.appender();

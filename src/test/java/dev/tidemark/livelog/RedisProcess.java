@@ -24,9 +24,11 @@ public final class RedisProcess implements AutoCloseable {
     private final Path directory;
     private final boolean temporary;
     private final Process process;
+    private final String host;
     private final int port;
 
-    private RedisProcess(Path directory, boolean temporary, Process process, int port) {
+    private RedisProcess(Path directory, boolean temporary, Process process, String host, int port) {
+        this.host = host;
         this.directory = directory;
         this.temporary = temporary;
         this.process = process;
@@ -105,7 +107,25 @@ public final class RedisProcess implements AutoCloseable {
         return host.equals("127.0.0.1") ? host : host + " 127.0.0.1";
     }
 
+    /**
+     * Starts a Redis or a Sentinel with the caller's files and whole configuration.
+     *
+     * @param entry words before the command, which lead to the network of {@code host}
+     */
+    public static RedisProcess startAt(List<String> entry, String host, int port, Path directory, String... arguments)
+            throws IOException {
+        List<String> command = new ArrayList<>(entry);
+        command.add(binary().executable().toAbsolutePath().toString());
+        command.addAll(List.of(arguments));
+        return launch(command, directory, false, host, port);
+    }
+
     private static RedisProcess launch(List<String> command, Path directory, boolean temporary, int port)
+            throws IOException {
+        return launch(command, directory, temporary, "127.0.0.1", port);
+    }
+
+    private static RedisProcess launch(List<String> command, Path directory, boolean temporary, String host, int port)
             throws IOException {
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
@@ -113,7 +133,7 @@ public final class RedisProcess implements AutoCloseable {
                 .redirectOutput(directory.resolve("out").toFile())
                 .start();
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
-        RedisProcess redis = new RedisProcess(directory, temporary, process, port);
+        RedisProcess redis = new RedisProcess(directory, temporary, process, host, port);
         redis.awaitReady();
         return redis;
     }
@@ -156,7 +176,7 @@ public final class RedisProcess implements AutoCloseable {
     /** Sends a command on a connection of its own; parts of the answer as text, an error begins with a minus. */
     @CanIgnoreReturnValue
     public List<String> ask(String... command) {
-        try (PlainRedis redis = PlainRedis.at(port)) {
+        try (PlainRedis redis = PlainRedis.at(host, port)) {
             return redis.ask(command);
         }
     }

@@ -17,12 +17,12 @@ class HandOverTest {
             flush   | foldOpenStreams     | true  | repairRegistry foldOpenStreams upload
             flush   | upload              | false | repairRegistry foldOpenStreams upload
             flush   | repairRegistry      | true  | repairRegistry foldOpenStreams upload
-            release | -                   | true  | stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
-            release | writeStopToRedis           | true  | stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
-            release | hasUnstoredLoss        | true  | stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
-            release | stopKeepersIfQuiet  | true  | stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
-            release | hasEventsOnlyHere           | true  | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
-            release | hasEventsOnlyHere upload hasEventsOnlyHere | false | foldOpenStreams upload stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | -                   | true  | removeLossMarks stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | writeStopToRedis           | true  | removeLossMarks stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | hasUnstoredLoss        | true  | removeLossMarks stopKeepersIfQuiet endFoldsAndUploads closeLiveLog
+            release | stopKeepersIfQuiet  | true  | removeLossMarks stopKeepersIfQuiet pause stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | hasEventsOnlyHere           | true  | foldOpenStreams upload removeLossMarks stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
+            release | hasEventsOnlyHere upload hasEventsOnlyHere | false | foldOpenStreams upload removeLossMarks stopKeepersIfQuiet endFoldsAndUploads writeStopToRedis closeLiveLog
             abandon | -                   | true  | ''
             abandon | redisLostClaim            | true  | endWindows foldOpenStreams upload writeStopToTier
             abandon | redisLostClaim upload     | false | endWindows foldOpenStreams upload

@@ -21,7 +21,7 @@ import java.util.Objects;
  * <li>Redis is unreachable, slow or full; connections break, and their commands arrive late or never, also the ends of streams alone.
  * <li>Redis comes back whole, empty or older, while the owner runs or is down. An older one admits that it doesn't sync always.
  *     The {@link JoinedFaults} have the other cases.
- * <li>The tier fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
+ * <li>The tier is slow, or fails all requests or some, or one kind of write. The disk is full, or forces fail. The clock jumps.
  * <li>A node is paused, drained, or cut off from the table or from other nodes. Links break. Segments arrive long after their uploads failed.
  * <li>Redis fails over to a replica that has everything, or to one that lags and that no append has waited for.
  * </ul>
@@ -71,7 +71,13 @@ final class Faults {
                             world.redisReports.isFull = false;
                             world.prefixes.forEach(FakeLiveLog::accept);
                         });
-            case 4 -> tierOutage(dice.oneOf(List.of(20, 100)));
+            case 4 -> {
+                if (plan.hasTier() && dice.oneIn(3)) {
+                    slowTier();
+                } else {
+                    tierOutage(dice.oneOf(List.of(20, 100)));
+                }
+            }
             case 5 ->
                 during(
                         "the disk is full",
@@ -248,6 +254,20 @@ final class Faults {
                         tierBackMs = world.time.elapsedMs();
                     });
         }
+    }
+
+    private void slowTier() {
+        tierFault(
+                "the tier is slow",
+                2_000 + dice.nextInt(15_000),
+                () -> {
+                    world.requestMs = dice.oneOf(List.of(100, 600));
+                    world.hangsOnceMs = dice.oneIn(2) ? 2_000 : 0;
+                },
+                () -> {
+                    world.requestMs = 0;
+                    tierBackMs = world.time.elapsedMs() + 2_000;
+                });
     }
 
     private void stepClock() {

@@ -41,6 +41,10 @@ final class JoinedFaults {
                     : new StaleReplica(world, dice, site, traffic)::run;
             bySteps.put(dice.nextInt(steps / 3, steps), fault);
         }
+        Dice zones = world.dice("zones");
+        if (losesRedis && plan.inCluster() && plan.copiesReservations()) {
+            bySteps.put(zones.nextInt(steps / 3, steps), new Zones(world, zones, site, traffic, node -> {})::run);
+        }
         if (plan.inCluster() && (losesRedis || dice.oneIn(2))) {
             bySteps.put(dice.nextInt(steps / 3, steps), () -> new MissedTakeOver(world, dice, site, traffic).run());
         }

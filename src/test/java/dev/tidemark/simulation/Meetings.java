@@ -45,10 +45,11 @@ final class Meetings {
         take-overs from a living owner = a take-over from a living owner|a job outlives .*|a node sleeps .*
         interim owners = a start of an interim owner
         silent nodes = a node is paused|a node is cut off .*|links break
+        partitions = a zone is cut off
         outages of Redis = Redis is unreachable|connections break|Redis responds late|Redis changes
         a full Redis = Redis is full
         losses of Redis = Redis (loses everything|comes back older|is restored .*|is from before .*|forgets .*)
-        outages of the tier = the tier (fails|refuses some writes)
+        outages of the tier = the tier (fails|is slow|refuses some writes)
         late uploads = uploads are late|an upload arrives late
         a full disk = the disk is full
         failing forces = forces fail

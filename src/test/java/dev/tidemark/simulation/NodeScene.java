@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.View;
 import dev.tidemark.simulation.machine.World;
+import dev.tidemark.support.Seed;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -22,7 +23,11 @@ record NodeScene(ShardScene shards, World world, Site site, Writers writers, Rea
     }
 
     static void play(String settings, Script script) throws Exception {
-        ShardScene.play(Plan.Kind.CLUSTER, "cluster.shards=3 " + settings, shards -> {
+        play(Seeds.newWorld(Seed.value()), settings, script);
+    }
+
+    static void play(World world, String settings, Script script) throws Exception {
+        ShardScene.play(world, Plan.Kind.CLUSTER, "cluster.shards=3 " + settings, shards -> {
             NodeScene scene = new NodeScene(
                     shards,
                     shards.world,

@@ -88,7 +88,7 @@ record Plan(
             settings.put("cluster.shards", Integer.toString(shards));
             Dice dice = world.dice("safety");
             if (loss != Loss.NEWEST && dice.oneIn(2)) {
-                settings.put("redis.replicas", "1");
+                settings.put("redis.replicas", world.dice("replicas").oneOf(List.of("1", "auto", "auto")));
             }
             if (dice.oneIn(8)) {
                 settings.put("cluster.unsafe_takeover", "true");
@@ -121,6 +121,11 @@ record Plan(
 
     boolean hasReplica() {
         return settings.containsKey("redis.replicas");
+    }
+
+    /** The number of replicas of a healthy Redis. */
+    int replicas() {
+        return "auto".equals(settings.get("redis.replicas")) ? 2 : 1;
     }
 
     boolean takesOverUnsafely() {

@@ -330,7 +330,7 @@ class RecoveryScriptsTest {
                     .put(backups.objects().lowerKey("s/s/" + s.kept("s").id().generation() + "/m"), new byte[99]);
 
             backups.restore(true);
-            assertTrue(backups.warnings.get(0).contains("except in these damaged streams: s."));
+            assertTrue(backups.warnings.get(0).contains("except in these damaged or incomplete streams: s."));
             s.start();
             s.assertLacks("s", damaged, "a");
             s.assertWhole("stays", "here");
@@ -452,7 +452,8 @@ class RecoveryScriptsTest {
             }
             s.start();
             s.run(3_000);
-            assertTrue(backups.runUnchecked());
+            // Damage fails the run that first meets it. A missing last file is a loss that the server has recorded.
+            assertEquals(number == 2, backups.runUnchecked());
             assertWarned(backups, "the backup has a gap: s");
         });
     }

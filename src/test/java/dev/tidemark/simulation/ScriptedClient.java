@@ -174,7 +174,7 @@ class ScriptedClient {
 
     /** Null if there is no such stream. Doesn't count as a use. */
     KeeperStream kept(String stream) {
-        return (KeeperStream) site.owner.shard().streams().find(new StreamName(stream));
+        return (KeeperStream) site.find(new StreamName(stream));
     }
 
     boolean has(String stream) {

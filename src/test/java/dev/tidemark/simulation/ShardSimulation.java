@@ -88,6 +88,8 @@ final class ShardSimulation implements BackupTraffic.Others {
             world.holds.oneJobIn = world.dice("pace").oneOf(List.of(0, 3, 10, 10));
             world.holds.mayBeLong = true;
             world.holds.onTrouble = site::trouble;
+            world.addShards(plan.shards());
+            world.prefixes.forEach(keys -> keys.replicas = plan.replicas());
             site.start();
             for (int i = 0; i < STEPS; i++) {
                 joinedFaults.meet(i);

@@ -32,7 +32,7 @@ record StaleReplica(World world, Dice dice, Site site, Traffic traffic) {
         site.start();
         traffic.read();
         site.run(dice.nextInt(2_000));
-        world.prefixes.forEach(keys -> keys.replicas = 1);
+        world.prefixes.forEach(keys -> keys.replicas = site.plan.replicas());
         site.trouble(0);
         site.run(REPAIR_MS);
     }

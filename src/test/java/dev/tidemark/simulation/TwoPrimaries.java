@@ -45,7 +45,7 @@ record TwoPrimaries(World world, Dice dice, Site site, Traffic traffic) {
         world.trace("over: two primaries");
         stays.machine.usePrimary(world.prefixes);
         old.forEach(FakeLiveLog::away);
-        world.prefixes.forEach(keys -> keys.replicas = 1);
+        world.prefixes.forEach(keys -> keys.replicas = site.plan.replicas());
         traffic.model().lose(false);
         site.trouble(REUNION_MS);
         world.time.run(REUNION_MS);

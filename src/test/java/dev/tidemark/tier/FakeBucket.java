@@ -5,7 +5,6 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -57,8 +56,13 @@ public final class FakeBucket implements AutoCloseable {
     private final HttpServer server;
 
     public FakeBucket() throws IOException {
+        this("127.0.0.1");
+    }
+
+    /** A bucket on another address of this machine. Its {@link #url} then needs a relay on the loopback address. */
+    public FakeBucket(String host) throws IOException {
         S3Server.logIn();
-        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 256);
+        server = HttpServer.create(new InetSocketAddress(host, 0), 256);
         server.setExecutor(threads);
         server.createContext("/", this::serve);
         server.start();
@@ -67,6 +71,10 @@ public final class FakeBucket implements AutoCloseable {
     public String url() {
         return "s3://events?region=us-east-1&path_style=true&endpoint=http://127.0.0.1:"
                 + server.getAddress().getPort();
+    }
+
+    public int port() {
+        return server.getAddress().getPort();
     }
 
     private void serve(HttpExchange exchange) throws IOException {

@@ -10,12 +10,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The tier on a bucket that differs from S3, is slow, or lacks rights. */
 class OddBucketIT extends TierStoreContract {
@@ -83,6 +85,21 @@ class OddBucketIT extends TierStoreContract {
         Path large = large();
         IOException failure = assertThrows(IOException.class, () -> store.put("large", large));
         assertTrue(failure.getMessage().contains("it has taken nothing"), failure::getMessage);
+    }
+
+    /** The store would wait for a day on other requests. */
+    @ParameterizedTest
+    @ValueSource(strings = {"PUT", "LIST"})
+    @Timeout(value = Waiting.TEST_DEADLINE_S, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aHangingRequestForTheOwnersIsRepeated(String hanging) throws IOException {
+        ObjectStore store = new S3Store(StoreUrl.parse(bucket.url()), Duration.ofDays(1));
+        AtomicBoolean hasHung = new AtomicBoolean();
+        bucket.hangs = (kind, name) -> kind.equals(hanging) && !hasHung.getAndSet(true);
+
+        store.putText("owner/claim", "text", dir.resolve("scratch"));
+
+        assertEquals(List.of(new ObjectStore.Stored("owner/claim", 4)), store.list("owner/"));
+        assertTrue(hasHung.get());
     }
 
     @Test

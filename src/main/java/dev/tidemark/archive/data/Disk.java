@@ -3,6 +3,7 @@ package dev.tidemark.archive.data;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.runtime.OperatingSystem;
+import dev.tidemark.runtime.SystemErrors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -160,12 +160,8 @@ public class Disk {
 
     private static boolean isFull(Throwable cause) {
         for (Throwable t = cause; t != null; t = t.getCause()) {
-            String message = t.getMessage();
-            if ((t instanceof IOException || t instanceof UncheckedIOException) && message != null) {
-                String text = message.toLowerCase(Locale.ROOT);
-                if (text.contains("no space left") || text.contains("quota exceeded")) {
-                    return true;
-                }
+            if ((t instanceof IOException || t instanceof UncheckedIOException) && SystemErrors.isFullDisk(t)) {
+                return true;
             }
         }
         return false;

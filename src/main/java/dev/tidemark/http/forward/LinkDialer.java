@@ -3,6 +3,7 @@ package dev.tidemark.http.forward;
 import dev.tidemark.remote.Dialer;
 import dev.tidemark.remote.LinkSocket;
 import dev.tidemark.remote.ShardLocations;
+import dev.tidemark.runtime.SystemErrors;
 import dev.tidemark.runtime.VertxNetwork;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -12,7 +13,6 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.RequestOptions;
-import java.net.ConnectException;
 
 /** Opens links: asks a node's port for other nodes to switch protocols, with the secret and the trust of a forwarded request. Any thread. */
 public final class LinkDialer implements Dialer {
@@ -39,8 +39,7 @@ public final class LinkDialer implements Dialer {
     public Future<LinkSocket> dial(String url) {
         return client.request(new RequestOptions().setAbsoluteURI(url).setURI(LinkRoute.PATH))
                 .onFailure(failure -> {
-                    if (failure instanceof ConnectException
-                            && String.valueOf(failure.getMessage()).contains("refused")) {
+                    if (SystemErrors.isRefusedConnection(failure)) {
                         shards.refused(url);
                     }
                 })

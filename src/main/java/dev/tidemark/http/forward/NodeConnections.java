@@ -3,6 +3,7 @@ package dev.tidemark.http.forward;
 import dev.tidemark.backend.ShardMap;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.SystemErrors;
 import dev.tidemark.runtime.VertxNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -15,7 +16,6 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
-import java.net.ConnectException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -78,8 +78,7 @@ final class NodeConnections {
         return client.request(endpoint.address).andThen((onward, failure) -> {
             if (failure != null) {
                 // Other failures, such as a lack of sockets here or an expired certificate, aren't signs of death.
-                if (failure instanceof ConnectException
-                        && String.valueOf(failure.getMessage()).contains("refused")) {
+                if (SystemErrors.isRefusedConnection(failure)) {
                     shards.refused(url);
                 }
                 return;

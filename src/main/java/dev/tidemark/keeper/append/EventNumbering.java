@@ -51,6 +51,7 @@ public final class EventNumbering {
     private final IdReservation reservation;
     private final Mint mint;
     private final StripeMemory memory;
+    private final FirstAppend first;
     /** The ordinals of appends that weren't stored. */
     public final VoidedOrdinals voided = new VoidedOrdinals();
 
@@ -80,6 +81,7 @@ public final class EventNumbering {
         this.reservation = context.loop.reservation;
         this.mint = context.mint;
         this.memory = memory;
+        first = new FirstAppend(context);
     }
 
     /**
@@ -119,7 +121,13 @@ public final class EventNumbering {
         // the next opening would find only the earlier loss in the record, and report the new gap with that loss's end.
         // So assign no ids until the record is written.
         return reservation.covers(endMs)
-                && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null);
+                && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null)
+                && first.isAllowed();
+    }
+
+    /** True if an append that lacks its ids waits for object storage. */
+    public boolean waitsForTier() {
+        return first.waits() || reservation.waitsForTier();
     }
 
     /**

@@ -44,7 +44,7 @@ public final class PendingAppend {
     public final long bytes;
 
     /** Monotonic time at which the present wait began. */
-    long sinceNs;
+    public long sinceNs;
 
     /** Monotonic time at which the keeper got the append. */
     final long arrivedNs;

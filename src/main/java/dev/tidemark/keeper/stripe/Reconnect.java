@@ -137,6 +137,7 @@ public final class Reconnect {
                     boolean marksLoss = (redisLostEntries || endsWithLoss || stillLacking) && !isArchived;
                     Position fence = marksLoss ? fenceForLoss(endsWithLoss) : context.mint.fence(0);
                     lossFence = marksLoss ? fence : Position.ZERO;
+                    setRepairable(marksLoss && !endsWithLoss);
                     return appender.fence(context.stripe, fence).map(fence);
                 })
                 .compose(fence ->
@@ -191,8 +192,24 @@ public final class Reconnect {
         return !there.exists() || there.lastGenerated().isBefore(known) || newestIsGone;
     }
 
+    /** True while the fence marks the loss of events that this process still has. */
+    boolean marksRepairableLoss() {
+        return context.published.marksRepairableLoss;
+    }
+
+    private void setRepairable(boolean marks) {
+        context.published.marksRepairableLoss = marks;
+    }
+
+    /** Records that an append is stored. Its entry hides the fence. */
+    void stored() {
+        if (marksRepairableLoss()) {
+            setRepairable(false);
+        }
+    }
+
     /**
-     * Records that the archive has all events of the stripe, before the stream becomes idle. Returns true if the key's
+     * Records that the archive has all events of the stripe. Returns true if the key's
      * fence still marks a loss. The caller must then fence again, and that fence will be an ordinary one.
      */
     boolean markArchived() {

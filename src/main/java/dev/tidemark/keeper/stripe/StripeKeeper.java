@@ -71,6 +71,9 @@ public final class StripeKeeper extends StripeOwner {
      */
     private static final long LATE_APPEND_MS = 600_000;
 
+    /** Longest wait of an append for object storage. A distant bucket needs seconds for a few requests. */
+    private static final long TIER_WAIT_MS = 5_000;
+
     /** For a step of {@link #guard} that handles no append of its own. */
     private static final List<PendingAppend> NONE = List.of();
 
@@ -105,6 +108,9 @@ public final class StripeKeeper extends StripeOwner {
     private State state = State.COLD;
     /** Monotonic time of the last connection that was lost with appends in flight; 0 if there was none. */
     private long disconnectedNs;
+    /** True from a wait for object storage until no append waits any more. */
+    private boolean waitsForTier;
+
     /** Completes with the outcome of the opening that is in progress, or that comes next. */
     private Promise<Void> opening = Promise.promise();
 
@@ -204,6 +210,10 @@ public final class StripeKeeper extends StripeOwner {
         next = queue.firstWaiting();
         while (state == State.OPEN && next != null && queue.maySend(next) && numbering.isReserved(next)) {
             PendingAppend waited = queue.takeWaiting();
+            if (waitsForTier) {
+                // That wait doesn't count towards the timeout for Redis's response.
+                waited.sinceNs = loop.clock.monotonicNs();
+            }
             if (!waited.hasResponse()) {
                 guard(List.of(waited), () -> send(waited));
             }
@@ -243,6 +253,7 @@ public final class StripeKeeper extends StripeOwner {
     /** Records an append that Redis has stored: in memory, and as the stripe's last acknowledged entry. */
     private void store(PendingAppend append) {
         memory.store(append.entries);
+        reconnect.stored();
         numbering.stored(append);
         context.appended(append.minted.size(), append.bytes);
         Event last = append.minted.get(append.minted.size() - 1);
@@ -526,6 +537,7 @@ public final class StripeKeeper extends StripeOwner {
         stored.forEach(PendingAppend::succeed);
         queue.sendAgain(notStored);
         sendWaiting();
+        keeper.watch(this);
     }
 
     @Override
@@ -558,15 +570,33 @@ public final class StripeKeeper extends StripeOwner {
             }
             memory.tick();
             // Fail the appends that have waited for too long. The limit depends on what they wait for.
+            waitsForTier = state == State.OPEN && first != null && (waitsForTier || numbering.waitsForTier());
             long waitMs = switch (state) {
                 case OPENING -> loop.openMsMax();
-                case OPEN -> loop.queueMsMax();
+                case OPEN -> Math.max(loop.queueMsMax(), waitsForTier ? TIER_WAIT_MS : 0);
                 default -> loop.limits.resumeMs();
             };
-            queue.expire(waitMs, reconnect.failureReason());
+            String why = reconnect.failureReason();
+            queue.expire(waitMs, waitsForTier && why.isEmpty() ? "object storage must record that first" : why);
+            removeLossMark();
             tryResume();
             sendWaiting();
+            waitsForTier &= queue.hasWaiting();
         });
+    }
+
+    /**
+     * Replaces a fence that marks a loss, once the next owner would find all events without Redis. That owner would
+     * otherwise report a gap.
+     */
+    private void removeLossMark() {
+        if (state == State.OPEN
+                && reconnect.marksRepairableLoss()
+                && queue.isEmpty()
+                && !memory.lastEvent().isAfter(loop.durability.through(stream))
+                && reconnect.markArchived()) {
+            disconnect();
+        }
     }
 
     @Override
@@ -579,13 +609,14 @@ public final class StripeKeeper extends StripeOwner {
         if (waits) {
             return Keeper.TICK_MS;
         }
-        return isQuiet() && !lossRecorder.isDue() ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
+        boolean isDue = lossRecorder.isDue() || reconnect.marksRepairableLoss();
+        return isQuiet() && !isDue ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
     }
 
     /** Skips ticks until the active chunk is due, because thousands of streams may have no other deadline. */
     @Override
     public long sleepMs() {
-        return state == State.OPEN && isQuiet() ? memory.sealsInMs() : 0;
+        return state == State.OPEN && isQuiet() && !reconnect.marksRepairableLoss() ? memory.sealsInMs() : 0;
     }
 
     @Override

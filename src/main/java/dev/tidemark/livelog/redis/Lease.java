@@ -100,7 +100,12 @@ final class Lease {
 
     private void askTier(long beatNs) {
         if (replicas.haveWitness() && sentNs.get() != beatNs && listing.compareAndSet(false, true)) {
-            owner.confirmTerm().onSuccess(ours -> countFrom(beatNs)).onComplete(ended -> listing.set(false));
+            owner.confirmTerm()
+                    .onSuccess(ours -> {
+                        countFrom(beatNs);
+                        replicas.termConfirmed();
+                    })
+                    .onComplete(ended -> listing.set(false));
         }
     }
 

@@ -9,7 +9,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.Map;
@@ -27,9 +26,6 @@ public final class RedisClusterTable implements ClusterTable {
     private static final int CONNECT_MS = 2_000;
     /** Longest silence of Redis while a call awaits its response. After that, a new connection may do better. */
     private static final int SILENCE_MS = 1_000;
-
-    /** Wait for a replica after which the Sentinels are asked instead. */
-    private static final int REPLICA_MS = 20;
 
     private final Vertx vertx;
     private final RedisSettings settings;
@@ -90,15 +86,12 @@ public final class RedisClusterTable implements ClusterTable {
         if (lookup == null || lookup.isCluster()) {
             return VertxContexts.succeeded(context);
         }
-        return open.send(Request.cmd(Command.WAIT).arg(1).arg(REPLICA_MS))
-                .compose(replicas -> Objects.requireNonNull(replicas).toInteger() > 0
-                        ? VertxContexts.succeeded(context, true)
-                        : lookup.majorityNames(open.address(), vertx, settings))
-                .andThen((present, failure) -> {
-                    if (failure == null && !present) {
-                        open.lost(Replicas.CUT_OFF);
-                    }
-                });
+        // A replica that confirms writes proves nothing, because it may be cut off with the primary.
+        return lookup.majorityNames(open.address(), vertx, settings).andThen((present, failure) -> {
+            if (failure == null && !present) {
+                open.lost(Replicas.CUT_OFF);
+            }
+        });
     }
 
     @Override

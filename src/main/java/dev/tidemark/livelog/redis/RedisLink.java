@@ -345,12 +345,16 @@ public final class RedisLink {
         Replicas asked = replicas;
         if (!isAwaitingReplicas && asked != null) {
             isAwaitingReplicas = true;
-            context.runOnContext(
-                    none -> connection.send(asked.waitCommand(timeoutMs)).onComplete(done -> replicated(asked, done)));
+            context.runOnContext(none -> {
+                int required = asked.required();
+                connection
+                        .send(Replicas.waitCommand(required, timeoutMs))
+                        .onComplete(done -> replicated(asked, required, done));
+            });
         }
     }
 
-    private void replicated(Replicas asked, AsyncResult<Response> done) {
+    private void replicated(Replicas asked, int required, AsyncResult<Response> done) {
         isAwaitingReplicas = false;
         if (!open) {
             return;
@@ -360,13 +364,13 @@ public final class RedisLink {
             return;
         }
         int count = done.failed() ? 0 : done.result().toInteger();
-        boolean enough = asked.counted(count);
+        Replicas.Verdict verdict = asked.judge(count, required);
         waitingSinceNs = clock.monotonicNs();
         for (SentCommand sent : queue) {
             // Redis responds in order, so a write without a response was sent after the WAIT.
-            if (sent.response != null && sent.outcome() == null && (enough || asked.areMissing())) {
+            if (sent.response != null && sent.outcome() == null && verdict != Replicas.Verdict.WAITS) {
                 sent.unreplicated = false;
-                if (!enough && asked.refuseAppends()) {
+                if (verdict == Replicas.Verdict.REFUSED) {
                     sent.response = Future.failedFuture(asked.refusal(Kind.UNKNOWN));
                 }
             }

@@ -203,19 +203,16 @@ public final class RedisLiveLog implements LiveLog {
         return new ReplicaCommands(link, settings.readMs());
     }
 
-    /** False if this primary lacks replicas, and may have been replaced. */
+    /** False if this primary lacks a replica, and may have been replaced. */
     private Future<Boolean> vote(RedisLink link) {
-        return replicas.isVoteDue()
-                ? Objects.requireNonNull(settings.address().lookup())
-                        .majorityNames(link.address(), vertx, settings)
-                        .onSuccess(elected -> {
-                            replicas.voted(elected);
-                            if (!elected) {
-                                // The next connection looks the primary up, and ends all that lead elsewhere.
-                                link.lost(Replicas.CUT_OFF);
-                            }
-                        })
-                : Future.succeededFuture(true);
+        return replicas.vote(() -> Objects.requireNonNull(settings.address().lookup())
+                        .majorityNames(link.address(), vertx, settings))
+                .onSuccess(elected -> {
+                    if (!elected) {
+                        // The next connection looks the primary up, and ends all that lead elsewhere.
+                        link.lost(Replicas.CUT_OFF);
+                    }
+                });
     }
 
     @Override
@@ -423,22 +420,13 @@ public final class RedisLiveLog implements LiveLog {
     public Future<Void> confirmClaim() {
         return use(redis -> {
             RedisLink link = redis.link;
-            Future<Void> written = beat(link);
-            return replicasOf(link)
-                    .connected()
-                    .compose(connected -> written.compose(ours -> countConnected(connected, link)))
+            return beat(link)
+                    .compose(ours -> replicas.countForClaim(replicasOf(link)))
                     .compose(counted -> vote(link))
                     .compose(elected -> elected
                             ? Future.succeededFuture()
                             : Future.failedFuture(new LiveLogException(Kind.NOT_NOW, Replicas.CUT_OFF)));
         });
-    }
-
-    /** @param connected negative if Redis doesn't report that */
-    private Future<Boolean> countConnected(int connected, RedisLink link) {
-        return connected >= 0 && connected < replicas.asked()
-                ? Future.succeededFuture(replicas.counted(connected))
-                : replicasOf(link).waitFor(replicas.asked()).map(replicas::counted);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.tidemark.livelog.redis;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.runtime.Clock;
@@ -8,15 +7,23 @@ import io.vertx.core.Future;
 import io.vertx.redis.client.Command;
 import io.vertx.redis.client.Request;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas that must have an event before it is acknowledged ({@code redis.replicas}). Redis reports their number in response to {@code WAIT}. If there
- * were too few for some seconds, they count as missing. Then events are acknowledged without them, or refused ({@code redis.replicas_missing}). All connections
- * share what is known. Any thread.
+ * The replicas that must have an event before it is acknowledged. Redis reports their number in response to {@code
+ * WAIT}. All connections share what is known. Any thread. There are two degrees of trouble:
  *
- * <p>A primary that is cut off has no replicas either, and another node may write the same shard on its successor. So a shard continues without replicas only
- * while most Sentinels name its primary, and only once its {@link Witness} knows of that.
+ * <ul>
+ *   <li>A replica <i>lags</i> if it lacks a write, or has disconnected. Any replica may be promoted, so a cluster with
+ *       {@code redis.replicas: auto} waits for all that it has seen.
+ *   <li>Replicas are <i>missing</i> if fewer than {@code redis.replicas} have confirmed for some seconds. Events are
+ *       then acknowledged without any, or refused ({@code redis.replicas_missing}).
+ * </ul>
+ *
+ * <p>A primary that is cut off lacks replicas too, and another node may write the same shard on its successor. So a
+ * shard continues without a replica only while most Sentinels name its primary, and only once its {@link Witness} knows
+ * of that.
  */
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
@@ -26,14 +33,17 @@ public final class Replicas {
     /** Time that distant replicas get before Redis reports how many there are. */
     private static final long WAIT_MS = 500;
 
-    /** Time after which a replica that has disconnected is taken for removed, if {@code redis.replicas} doesn't need it. */
+    /** Time after which a replica that has disconnected is taken for removed. */
     private static final long REMOVED_MS = 600_000;
 
     static final String CUT_OFF = "no majority of the Sentinels in redis.url names this primary, which may be cut off";
 
+    private static final String LONE = ". That causes many paid requests to object storage, for as long as it lasts;"
+            + " set redis.replicas to 0 if this Redis has no replica on purpose";
+
     /** Reports to a shard's next owner, on whichever primary, that replicas may lack events. */
     public interface Witness {
-        /** Called after each count of all replicas, and after each other one that finds too few. */
+        /** Called after each count of all replicas, and after each other one that finds a replica lagging. */
         void counted();
 
         /** True if events may be acknowledged without replicas. */
@@ -49,7 +59,15 @@ public final class Replicas {
         Future<Integer> waitFor(int replicas);
     }
 
+    /** The fate of a write after a count of the replicas that have it. */
+    enum Verdict {
+        DONE,
+        WAITS,
+        REFUSED
+    }
+
     private final int wanted;
+    private final boolean waitsForAll;
     private final boolean refuses;
     private final boolean needsVote;
     private final Clock clock;
@@ -66,22 +84,29 @@ public final class Replicas {
 
     private volatile @Nullable Witness witness;
 
-    /** True if a replica lacked a write at the last count. Any replica may be promoted, also one that appends don't wait for. */
-    private volatile boolean isLagging;
+    /** Monotonic time since when a replica lags; null if all had the writes at the last count. */
+    private volatile @Nullable Long laggingSinceNs;
+
+    /** True if Redis doesn't report its replicas. */
+    private volatile boolean isBlind;
 
     // Written under this object's lock.
-    /** Most replicas that were connected to this run of Redis at once. Known only with a witness. */
+    /** Most replicas that were connected to this run of Redis at once. */
     private volatile int seen;
 
     private long allSeenNs;
     private long allAskedNs;
+    /** The last time at which the witness has shown no later owner. */
+    private long confirmedNs;
 
     /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
     public Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
         this.needsVote = needsVote;
         this.wanted = safety.replicas();
+        this.waitsForAll = safety.waitsForAll();
         this.refuses = safety.refusesWithout();
         this.clock = clock;
+        confirmedNs = clock.monotonicNs();
     }
 
     /** True if {@code redis.replicas} asks for any. */
@@ -94,15 +119,41 @@ public final class Replicas {
      *
      * @param silenceMsMax time without a response after which the connection is closed
      */
-    Request waitCommand(long silenceMsMax) {
-        return waitCommand(asked(), silenceMsMax);
-    }
-
     static Request waitCommand(int replicas, long silenceMsMax) {
         return Request.cmd(Command.WAIT).arg(replicas).arg(Math.min(WAIT_MS, silenceMsMax / 2));
     }
 
-    /** From now on, all replicas count, and appends go on without them only if the witness allows that. */
+    /** The number of replicas that a write must reach now. */
+    int required() {
+        return waitsForAll && !(isLagging() && mayGoOn()) ? all() : wanted;
+    }
+
+    private int all() {
+        return Math.max(wanted, seen);
+    }
+
+    /** True if appends may be acknowledged although a replica lacks them. */
+    private boolean mayGoOn() {
+        return isAllowed() && !mayBeCutOff();
+    }
+
+    /**
+     * Records the response to a write's {@link #waitCommand}, and judges the write.
+     *
+     * @param asked the number that the command has waited for
+     */
+    Verdict judge(int replicas, int asked) {
+        counted(replicas, asked);
+        if (replicas >= required()) {
+            return Verdict.DONE;
+        }
+        if (refuseAppends()) {
+            return Verdict.REFUSED;
+        }
+        return areMissing() ? Verdict.DONE : Verdict.WAITS;
+    }
+
+    /** From now on, appends go on without a replica only if the witness allows that. */
     public void reportTo(Witness outsideRedis) {
         witness = outsideRedis;
     }
@@ -113,7 +164,12 @@ public final class Replicas {
 
     /** True if a replica lacked a write at the last count. */
     public boolean isLagging() {
-        return isLagging;
+        return laggingSinceNs != null;
+    }
+
+    /** True if a replica lags, and the shard records in the tier what a failover could lose. */
+    public boolean needWitness() {
+        return haveWitness() && isLagging();
     }
 
     /** The most replicas that this run of Redis is known to have had at once. */
@@ -121,23 +177,38 @@ public final class Replicas {
         return seen;
     }
 
-    /** Replaces the number of {@link #seen}: by 0 for a new run, or by the number that an earlier owner has seen. */
-    public synchronized void expect(int replicas) {
-        seen = replicas;
-        allSeenNs = clock.monotonicNs();
+    /** Forgets the replicas of the last run of Redis. */
+    public synchronized void forget() {
+        seen = 0;
     }
 
-    /** Counts the replicas that have the writes of a connection. True if all have them; without a witness, if enough have. */
-    Future<Boolean> count(Commands redis) {
-        if (witness == null) {
-            return redis.waitFor(asked()).map(this::counted);
+    /** Adds the replicas that an earlier owner has seen on this run. */
+    public synchronized void expect(int replicas) {
+        seen = Math.max(seen, replicas);
+        allSeenNs = clock.monotonicNs();
+        if (counted >= 0 && counted < replicas) {
+            lag();
         }
+    }
+
+    /** Counts the replicas that have the writes of a connection. True if all have them. */
+    Future<Boolean> count(Commands redis) {
+        return count(redis, 0);
+    }
+
+    /** Counts for a shard's claim. That waits for a replica even if events don't, and Redis doesn't report any. */
+    Future<Boolean> countForClaim(Commands redis) {
+        return count(redis, 1);
+    }
+
+    private Future<Boolean> count(Commands redis, int assumed) {
         return redis.connected().compose(connected -> {
+            isBlind = connected < 0;
             int expected = expected(connected);
-            int present = toWaitFor(connected < 0 ? expected : connected);
+            int present = toWaitFor(connected < 0 ? Math.max(expected, assumed) : connected);
             return (present == 0 ? Future.succeededFuture(0) : redis.waitFor(present)).map(count -> {
-                isLagging = count < expected;
-                if (counted(count)) {
+                counted(count, expected);
+                if (count >= expected) {
                     report();
                 }
                 return count >= expected;
@@ -145,23 +216,32 @@ public final class Replicas {
         });
     }
 
-    /** A wait holds up its connection, so a stalled replica that appends don't need is waited for only now and then. */
+    /** A wait holds up its connection, so a stalled replica is waited for only now and then. */
     private synchronized int toWaitFor(int connected) {
-        long nowNs = clock.monotonicNs();
-        if (isLagging && nowNs - allAskedNs < TimeUnit.MILLISECONDS.toNanos(MISSING_MS)) {
+        if (isLagging() && !hasPassed(allAskedNs, MISSING_MS)) {
             return Math.min(connected, wanted);
         }
-        allAskedNs = nowNs;
+        allAskedNs = clock.monotonicNs();
         return connected;
     }
 
     private synchronized int expected(int connected) {
-        long nowNs = clock.monotonicNs();
-        if (connected >= seen || (isAllowed() && nowNs - allSeenNs > TimeUnit.MILLISECONDS.toNanos(REMOVED_MS))) {
-            seen = connected;
-            allSeenNs = nowNs;
+        // A primary that is cut off drops its replicas too. So only an owner that is known to be the last forgets one.
+        boolean isLastOwner = mayGoOn() && (witness == null || !hasPassed(confirmedNs, MISSING_MS));
+        if (connected >= seen || (isLastOwner && hasPassed(allSeenNs, REMOVED_MS))) {
+            seen = Math.max(0, connected);
+            allSeenNs = clock.monotonicNs();
         }
-        return Math.max(wanted, seen);
+        return all();
+    }
+
+    /** Records that the tier has just shown no later owner. */
+    synchronized void termConfirmed() {
+        confirmedNs = clock.monotonicNs();
+    }
+
+    private boolean hasPassed(@Nullable Long sinceNs, long ms) {
+        return sinceNs != null && clock.monotonicNs() - sinceNs >= TimeUnit.MILLISECONDS.toNanos(ms);
     }
 
     private boolean isAllowed() {
@@ -169,42 +249,50 @@ public final class Replicas {
         return asked == null || asked.allowsAppends();
     }
 
-    /** Number of replicas that {@link #waitCommand} waits for. The claim of a shard waits for one, even if events don't. */
-    int asked() {
-        return Math.max(1, wanted);
-    }
-
     /** True if the Sentinels should be asked now. */
-    boolean isVoteDue() {
-        return needsVote && counted < asked();
+    private boolean isVoteDue() {
+        return needsVote && (counted < 1 || isLagging());
     }
 
     private boolean mayBeCutOff() {
         return isVoteDue() && !elected;
     }
 
-    /** Records the Sentinels' vote. */
-    void voted(boolean forOurPrimary) {
-        elected = forOurPrimary;
+    /**
+     * Asks the Sentinels if a replica lags. False if the primary may have been replaced.
+     *
+     * @param majority true if most Sentinels name our primary
+     */
+    Future<Boolean> vote(Supplier<Future<Boolean>> majority) {
+        return isVoteDue() ? majority.get().onSuccess(named -> elected = named) : Future.succeededFuture(true);
     }
 
-    /** Records a response to {@link #waitCommand}; true if there are enough replicas. */
-    @CanIgnoreReturnValue
-    boolean counted(int replicas) {
-        boolean enough = replicas >= wanted;
-        if (enough) {
+    /**
+     * Records a count of replicas.
+     *
+     * @param asked the number that should have confirmed
+     */
+    void counted(int replicas, int asked) {
+        if (replicas >= wanted) {
             lackingSinceNs = null;
-            elected = false;
         } else if (lackingSinceNs == null) {
             lackingSinceNs = clock.monotonicNs() - TimeUnit.MILLISECONDS.toNanos(lackedMs());
         }
         counted = replicas;
         countedNs = clock.monotonicNs();
-        isLagging = replicas < Math.max(wanted, seen) && (isLagging || !enough);
-        if (!enough) {
+        if (replicas >= all()) {
+            laggingSinceNs = null;
+            elected = false;
+        } else if (replicas < asked) {
+            lag();
             report();
         }
-        return enough;
+    }
+
+    private void lag() {
+        if (laggingSinceNs == null) {
+            laggingSinceNs = clock.monotonicNs();
+        }
     }
 
     private void report() {
@@ -224,20 +312,27 @@ public final class Replicas {
         return wasUnreachable ? MISSING_MS - FOLLOW_MS : 0;
     }
 
-    /** True if a replica had everything at the last count. Then the loss of one Redis loses nothing. */
+    /** True if each replica has all acknowledged events, and must get the next ones. Then no failover loses any. */
     public boolean haveAll() {
-        return wanted > 0 && counted >= wanted && !isLagging;
+        return wanted > 0 && counted >= wanted && !isLagging() && !areSurplus();
+    }
+
+    /** True if Redis has replicas that appends never wait for. */
+    private boolean areSurplus() {
+        return !waitsForAll && seen > wanted;
     }
 
     /** True if Redis has had too few replicas for some seconds. */
     public boolean areMissing() {
-        Long since = lackingSinceNs;
-        return since != null && clock.monotonicNs() - since >= TimeUnit.MILLISECONDS.toNanos(MISSING_MS);
+        return hasPassed(lackingSinceNs, MISSING_MS);
     }
 
-    /** True if events are refused now, because replicas are missing. */
+    /** True if events are refused now, because replicas are missing or lag. */
     public boolean refuseAppends() {
-        return areMissing() && (refuses || mayBeCutOff() || !isAllowed());
+        if (areMissing()) {
+            return refuses || !mayGoOn();
+        }
+        return wanted > 0 && hasPassed(laggingSinceNs, MISSING_MS) && (waitsForAll ? !mayGoOn() : mayBeCutOff());
     }
 
     /** The exception for a write while replicas are missing. */
@@ -247,23 +342,39 @@ public final class Replicas {
 
     /** Describes the lack of replicas, from the first count that finds too few, even while writes still wait for them; otherwise empty. */
     String delay() {
-        return lackingSinceNs == null ? "" : lack();
+        return lackingSinceNs == null && !(isLagging() && required() > wanted) ? "" : lack();
     }
 
     private String lack() {
-        return "Redis has " + counted + " of " + wanted + " replicas (redis.replicas)"
+        return "Redis has " + counted + " of "
+                + (counted < wanted ? wanted + " replicas (redis.replicas)" : all() + " replicas")
                 + (mayBeCutOff() ? ", and " + CUT_OFF : "")
                 + (isAllowed() ? "" : ", and object storage hasn't recorded that");
     }
 
-    /** A sentence for operators; empty if there are enough replicas. */
+    /** A sentence for operators; empty if all replicas are there. */
     public String trouble() {
-        if (!areMissing()) {
-            return "";
+        if (refuseAppends()) {
+            return lack() + ": appends are refused until there are enough";
         }
-        return lack()
-                + (refuseAppends()
-                        ? ": appends are refused until there are enough"
-                        : ": appends are acknowledged without them, and folded at once");
+        if (areMissing()) {
+            return lack() + ": appends are acknowledged without them, and folded at once"
+                    + (witness != null && seen == 0 ? LONE : "");
+        }
+        return hasPassed(laggingSinceNs, MISSING_MS) ? lack() + ": appends are acknowledged without the others" : "";
+    }
+
+    /** A sentence for operators on replicas that appends may not wait for; empty if there are none. */
+    public String risk() {
+        String loss = ". A failover can lose acknowledged events if their server fails or is cut off too";
+        if (areSurplus()) {
+            return "Redis has " + seen + " replicas, but appends wait for only " + wanted + " (redis.replicas)" + loss
+                    + "; set redis.replicas to " + (witness == null ? seen : "auto");
+        }
+        return isBlind && waitsForAll
+                ? "Redis doesn't allow ROLE, so its replicas can't be counted, and appends wait for only " + wanted
+                        + " (redis.replicas)" + loss
+                        + ", without a gap; allow ROLE, or set redis.replicas to the number of all replicas"
+                : "";
     }
 }

@@ -218,6 +218,7 @@ public final class ShardSettings {
                 .withAllowed(get(ConfigurationKey.REDIS_ALLOW_VOLATILE), get(ConfigurationKey.REDIS_ALLOW_EVICTION))
                 .withReplicas(
                         configuration.replicas(),
+                        configuration.isNode() && get(ConfigurationKey.REDIS_REPLICAS) < 0,
                         get(ConfigurationKey.REDIS_REPLICAS_MISSING).equals("refuse"))
                 .withTimeouts(2_000, Math.toIntExact(get(ConfigurationKey.REDIS_COMMAND_TIMEOUT)), 5_000);
     }

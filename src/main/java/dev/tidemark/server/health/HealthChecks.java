@@ -152,6 +152,7 @@ public final class HealthChecks implements Health {
         }
         List<String> warnings = new ArrayList<>(shard.live().facts().warnings());
         warnings.add(replicas.trouble());
+        warnings.add(replicas.risk());
         warnings.add(shard.pressure().isOn() ? shard.pressure().trouble() : "");
         int idle = shard.idleStreams().getAsInt();
         if (shard.pressure().isOn() && idle > 0 && shard.live().child() == null) {

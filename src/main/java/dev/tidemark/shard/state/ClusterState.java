@@ -81,6 +81,11 @@ record ClusterState(
     }
 
     @Override
+    public boolean waitsForTier() {
+        return copies.isCopying();
+    }
+
+    @Override
     public void beginWork(BackgroundWork work, IdReservation ids, BooleanSupplier isCutOff) {
         copies.serve(ids, isCutOff);
         work.repeatQuietly("the reservation of ids isn't copied to the tier yet", beginCopies);

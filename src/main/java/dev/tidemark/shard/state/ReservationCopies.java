@@ -7,17 +7,17 @@ import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.Replicas;
-import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxContexts;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ReservationCopy;
 import dev.tidemark.tier.Term;
-import dev.tidemark.tier.sync.TierStart;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -57,7 +57,7 @@ import org.slf4j.LoggerFactory;
 final class ReservationCopies implements Replicas.Witness {
     private static final Logger LOG = LoggerFactory.getLogger(ReservationCopies.class);
 
-    /** Longest time that a reservation waits for its copy. The requests to the tier aren't cancelled after it. */
+    /** Time after which a copy is late. A reservation then waits on only while it needs the copy. */
     private static final long PATIENCE_MS = 2_000;
 
     /** Pause after a copy that has failed. */
@@ -82,6 +82,7 @@ final class ReservationCopies implements Replicas.Witness {
     private final Vertx vertx;
     private final Clock clock;
     private final LiveLog liveLog;
+    private final Workers requests;
     private final Callable<ObjectStore> store;
     /** Returns the claim in the tier under which the owner serves. A copy fails if a later owner has a claim. */
     private final Supplier<@Nullable Term> term;
@@ -108,7 +109,10 @@ final class ReservationCopies implements Replicas.Witness {
     /** The latest copy of a reservation, which may still be in progress. */
     private volatile Future<?> lastCopy = Future.succeededFuture();
 
-    /** True if the last copy that was needed has failed. */
+    /** The removal of earlier copies. */
+    private volatile Future<?> removal = Future.succeededFuture();
+
+    /** True if the last copy that was needed has failed, or is late. */
     private volatile boolean waits;
 
     /** Null while the shard starts; see {@link #serve}. */
@@ -138,7 +142,7 @@ final class ReservationCopies implements Replicas.Witness {
     private long moves;
 
     /** Counts the copies, to give each its own temporary file. */
-    private long requests;
+    private long files;
 
     /** The run of Redis that this owner uses. */
     private String run = "";
@@ -177,11 +181,13 @@ final class ReservationCopies implements Replicas.Witness {
     private record Serving(IdReservation ids, BooleanSupplier isCutOff) {}
 
     /**
+     * @param requests runs the requests to the tier; see {@link SuccessorCheck#workers}
      * @param term returns null until the owner may serve
      */
     ReservationCopies(
             Machine machine,
             LiveLog liveLog,
+            Workers requests,
             Callable<ObjectStore> store,
             Supplier<@Nullable Term> term,
             Path data,
@@ -190,6 +196,7 @@ final class ReservationCopies implements Replicas.Witness {
         vertx = machine.vertx();
         clock = machine.clock();
         this.liveLog = liveLog;
+        this.requests = requests;
         this.store = store;
         this.term = term;
         this.data = data;
@@ -266,7 +273,7 @@ final class ReservationCopies implements Replicas.Witness {
         synchronized (this) {
             // The replicas of the old run don't count for the new one.
             if (!next.equals(run)) {
-                liveLog.replicas().expect(0);
+                liveLog.replicas().forget();
             }
             run = next;
             isUnchecked |= isUnreplicated;
@@ -352,10 +359,12 @@ final class ReservationCopies implements Replicas.Witness {
                     isUnreplicated = !isReplicated;
                     // The tier needs a copy if a replica lacks the reservation, or if the limit is so far ahead that
                     // Redis's clock doesn't bound it.
-                    return redisMs.map(
-                            nowMs -> !onAllReplicas || reservation.highMs() > nowMs + IdReservation.LEAD_MS_MAX);
+                    return redisMs.compose(nowMs -> copyIf(
+                            !onAllReplicas,
+                            reservation.highMs() > nowMs + IdReservation.LEAD_MS_MAX,
+                            written,
+                            reservation.highMs()));
                 })
-                .compose(isNeeded -> copyIf(isNeeded, written, reservation.highMs()))
                 .onSuccess(isCopied -> {
                     isRecorded = isCopied && !isReplicated;
                     if (isCopied) {
@@ -388,16 +397,18 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * Copies a reservation that Redis has confirmed to the tier, if {@code isNeeded} or if the run is new. Returns true
-     * if it did. While an earlier copy hangs, the new one fails, so that requests don't pile up.
+     * Copies a reservation that Redis has confirmed to the tier, if that is needed or the run is new. Returns true if
+     * it did. While an earlier copy hangs, the new one fails, so that requests don't pile up.
      *
+     * @param isLacking true if a replica lacks the reservation
+     * @param isAhead true if Redis's clock doesn't bound the limit
      * @param written the reservation's number
      * @param highMs its limit
      */
-    private synchronized Future<Boolean> copyIf(boolean isNeeded, long written, long highMs) {
+    private synchronized Future<Boolean> copyIf(boolean isLacking, boolean isAhead, long written, long highMs) {
         confirmedNumber = written;
         confirmedHighMs = highMs;
-        if (!isNeeded && !isNewRun) {
+        if (!isLacking && !isAhead && !isNewRun) {
             waits = false;
             return Future.succeededFuture(false);
         }
@@ -405,17 +416,15 @@ final class ReservationCopies implements Replicas.Witness {
         Future<?> copied = Future.failedFuture("no response yet");
         if (lastCopy.isComplete()) {
             lastCopy = copy(Objects.requireNonNull(term.get()), written, 0, highMs);
-            copied = VertxContexts.timeout(lastCopy, PATIENCE_MS);
+            copied = await(lastCopy, isAhead, PATIENCE_MS);
         }
         return copied.transform(ended -> {
             // A shard that was serving before copies began doesn't wait for its first one.
             if (ended.failed() && isFirstCopyDue) {
                 return Future.succeededFuture(false);
             }
-            if (ended.failed() && !waits) {
-                LOG.warn(
-                        "a shard waits for object storage, which must record its ids because a replica lags, Redis has changed, or a clock is ahead: {}",
-                        ended.cause().getMessage());
+            if (ended.failed()) {
+                noteWait(ended.cause().getMessage());
             }
             waits = ended.failed();
             return ended.succeeded()
@@ -424,6 +433,37 @@ final class ReservationCopies implements Replicas.Witness {
                             .transform(passed -> Future.failedFuture("object storage must record that first: "
                                     + ended.cause().getMessage()));
         });
+    }
+
+    /**
+     * Waits for a copy, which counts however late it is. Gives up once all replicas are back, because the next
+     * reservation then needs no copy.
+     */
+    private Future<?> await(Future<?> copy, boolean isAhead, long ms) {
+        return VertxContexts.timeout(copy, ms).transform(ended -> {
+            if (copy.isComplete()) {
+                return copy.mapEmpty();
+            }
+            if (isFirstCopyDue || !(isAhead || isNewRun() || liveLog.replicas().isLagging())) {
+                return Future.failedFuture("no response yet");
+            }
+            noteWait("no response yet");
+            return await(copy, isAhead, RETRY_MS).mapEmpty();
+        });
+    }
+
+    private void noteWait(@Nullable String why) {
+        if (!waits) {
+            LOG.warn(
+                    "a shard waits for object storage, which must record its ids because a replica lags, Redis has changed, or a clock is ahead: {}",
+                    why);
+        }
+        waits = true;
+    }
+
+    /** True while a reservation waits for a copy that may yet succeed. */
+    boolean isCopying() {
+        return !lastCopy.isComplete() && !isFirstCopyDue;
     }
 
     /** Records a stored copy, and returns true. The run stays new if the owner has moved again during the write. */
@@ -442,27 +482,38 @@ final class ReservationCopies implements Replicas.Witness {
     private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
         String present = run;
         boolean isAnyRunFit = mayReturn || isRedisCluster;
-        Path scratch = data.resolve("reserved-" + ++requests + ".part");
-        Callable<Term> requested = () -> {
-            ours.store(
-                    store.call(),
-                    newest -> {
-                        if (newest.hasMovedFrom(present) && !isAnyRunFit) {
-                            throw leftRun();
-                        }
-                        // An announcement repeats an old reservation. It must not lower the limit that the tier has.
-                        long boundMs = ofMoves == 0 ? highMs : Math.max(highMs, newest.highMs());
-                        return newest.next(ours, ofNumber, ofMoves, boundMs, present);
-                    },
-                    scratch);
-            return ours;
-        };
-        return CallerContext.of(vertx)
-                .here(TierStart.onWorker(vertx, SuccessorCheck.WORKERS, requested))
-                .mapEmpty();
+        Path scratch = data.resolve("reserved-" + ++files + ".part");
+        Callable<List<String>> requested = () -> ours.store(
+                store.call(),
+                newest -> {
+                    if (newest.hasMovedFrom(present) && !isAnyRunFit) {
+                        throw leftRun();
+                    }
+                    // An announcement repeats an old reservation. It must not lower the limit that the tier has.
+                    long boundMs = ofMoves == 0 ? highMs : Math.max(highMs, newest.highMs());
+                    return newest.next(ours, ofNumber, ofMoves, boundMs, present);
+                },
+                scratch);
+        return requests.call(requested).onSuccess(this::remove).mapEmpty();
     }
 
-    /** True if appends wait for a copy that has failed. */
+    /**
+     * Removes earlier copies while appends go on. A bucket may refuse to delete young objects, so the oldest come
+     * first, and a failure ends the round.
+     */
+    private void remove(List<String> outdated) {
+        if (removal.isComplete() && !outdated.isEmpty()) {
+            removal = requests.call(() -> {
+                        for (String name : outdated) {
+                            store.call().delete(name);
+                        }
+                        return outdated;
+                    })
+                    .onFailure(failure -> LOG.debug("earlier copies of the reservation stay for now", failure));
+        }
+    }
+
+    /** True if appends wait for a copy that has failed, or is late. */
     boolean waits() {
         return waits && (liveLog.replicas().isLagging() || isNewRun());
     }

@@ -3,6 +3,7 @@ package dev.tidemark.shard.state;
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.Term;
 import dev.tidemark.tier.sync.TierStart;
@@ -26,13 +27,29 @@ import org.slf4j.LoggerFactory;
  */
 final class SuccessorCheck {
     private static final Logger LOG = LoggerFactory.getLogger(SuccessorCheck.class);
-    /** Name of the worker pool for these checks, and for the copies of reservations. */
-    static final String WORKERS = "tidemark-tier-claims";
+    /** Threads of a shard: for a heartbeat's check, a connection's check, a copy and a removal. */
+    private static final int THREADS = 4;
 
     /** Longest wait for the tier with {@code cluster.unsafe_takeover}. */
     private static final long PATIENCE_MS = 2_000;
 
     private SuccessorCheck() {}
+
+    /**
+     * The workers for a shard's checks, and for the copies of its reservations. Appends wait for these requests, so they
+     * must not queue behind those of other shards. Results come on the caller's context.
+     *
+     * @param shard any name that no other shard of the process has
+     */
+    static Workers workers(Vertx vertx, String shard) {
+        String pool = "tidemark-tier-claims-" + shard;
+        return new Workers() {
+            @Override
+            public <T> Future<T> call(Callable<T> request) {
+                return CallerContext.of(vertx).here(TierStart.onWorker(vertx, pool, THREADS, request));
+            }
+        };
+    }
 
     /**
      * The usual check, which waits until the tier has listed its claims. The check fails if the tier does, because a
@@ -42,7 +59,7 @@ final class SuccessorCheck {
      * @param moves records in the tier that the owner continues on the given run of Redis, before that run is used
      */
     static PrefixOwner.Witness strict(
-            Vertx vertx,
+            Workers requests,
             Supplier<@Nullable Term> term,
             Callable<ObjectStore> store,
             Function<String, Future<Void>> moves) {
@@ -51,7 +68,7 @@ final class SuccessorCheck {
             public Future<Boolean> hasSuccessor(boolean hasChanged) {
                 Term ours = term.get();
                 if (ours != null) {
-                    return ask(vertx, () -> ours.isOver(store.call()));
+                    return requests.call(() -> ours.isOver(store.call()));
                 }
                 // The owner is still starting, and has no claim to compare with. If Redis has changed meanwhile, the
                 // check fails. Otherwise the take-over itself rules out a successor: it lists the tier after storing
@@ -75,9 +92,9 @@ final class SuccessorCheck {
      *
      * @param hasSuccessor lists the tier's claims; blocks
      */
-    static PrefixOwner.Witness lenient(Vertx vertx, Callable<Boolean> hasSuccessor) {
+    static PrefixOwner.Witness lenient(Workers requests, Callable<Boolean> hasSuccessor) {
         return hasChanged -> hasChanged
-                ? ask(vertx, hasSuccessor)
+                ? requests.call(hasSuccessor)
                         .timeout(PATIENCE_MS, TimeUnit.MILLISECONDS)
                         .onFailure(failure -> LOG.warn(
                                 "Redis has changed, and the tier can't be asked for a later owner of a shard;"
@@ -85,9 +102,5 @@ final class SuccessorCheck {
                                 failure.getMessage()))
                         .otherwise(false)
                 : Future.succeededFuture(false);
-    }
-
-    private static Future<Boolean> ask(Vertx vertx, Callable<Boolean> listing) {
-        return CallerContext.of(vertx).here(TierStart.onWorker(vertx, WORKERS, listing));
     }
 }

@@ -19,6 +19,7 @@ import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.runtime.StartSteps;
 import dev.tidemark.runtime.VertxContexts;
+import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.Machine;
 import dev.tidemark.shard.ShardOptions;
 import dev.tidemark.shard.interim.EndTable;
@@ -116,6 +117,7 @@ public final class TakeOver {
     private final LiveLogParts.OwnershipSettings ownership;
     private final Function<String, Future<Boolean>> refuses;
     private final ClaimWait wait;
+    private final Workers claimRequests;
 
     /**
      * The claim in the tier under which this owner serves: its own, or the previous owner's. Null until this owner may
@@ -164,6 +166,8 @@ public final class TakeOver {
         this.refuses = refuses;
         ownership = options.redis().ownership();
         wait = new ClaimWait(vertx, machine.clock(), url());
+        claimRequests = SuccessorCheck.workers(
+                vertx, Integer.toHexString(url().toString().hashCode()));
     }
 
     /**
@@ -322,9 +326,9 @@ public final class TakeOver {
      */
     private LiveLog liveLog(DataDirectory data) {
         PrefixOwner.Witness witness = ownership.isUnsafe()
-                ? SuccessorCheck.lenient(vertx, () -> hasSuccessor(data))
+                ? SuccessorCheck.lenient(claimRequests, () -> hasSuccessor(data))
                 : SuccessorCheck.strict(
-                        vertx,
+                        claimRequests,
                         () -> term,
                         () -> machine.store(url()),
                         run -> Objects.requireNonNull(claimed).copies.moveTo(run));
@@ -453,6 +457,7 @@ public final class TakeOver {
             copies = new ReservationCopies(
                     machine,
                     liveLog,
+                    claimRequests,
                     () -> machine.store(url()),
                     () -> term,
                     data.path(),

@@ -19,6 +19,7 @@ import dev.tidemark.fold.FoldPorts;
 import dev.tidemark.fold.FoldWorkers;
 import dev.tidemark.fold.StreamStore;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.StreamDirectory;
@@ -205,6 +206,11 @@ public class DiskStorage implements Storage {
     @Override
     public ArchivedState archived() {
         return fold;
+    }
+
+    @Override
+    public Durability durability() {
+        return stream -> Position.min(fold.status(stream).watermark(), copied().of(stream.id()));
     }
 
     @Override

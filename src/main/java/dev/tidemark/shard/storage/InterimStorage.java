@@ -8,6 +8,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.IdleStreams;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.read.audit.Audits;
@@ -78,6 +79,21 @@ public final class InterimStorage implements Storage {
     @Override
     public ArchivedState archived() {
         return interim;
+    }
+
+    @Override
+    public Durability durability() {
+        return new Durability() {
+            @Override
+            public Position through(LiveStream stream) {
+                return Position.ZERO;
+            }
+
+            @Override
+            public boolean mayLoseNewStreams() {
+                return dependencies.liveLog().replicas().needWitness();
+            }
+        };
     }
 
     @Override

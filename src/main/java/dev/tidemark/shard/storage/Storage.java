@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.KeeperGroup;
 import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.livelog.LiveLog;
@@ -86,6 +87,8 @@ public interface Storage extends FinalStop {
     // ---- the ports of the parts that are created later
 
     ArchivedState archived();
+
+    Durability durability();
 
     RecordStore records();
 

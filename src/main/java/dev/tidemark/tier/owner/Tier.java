@@ -149,4 +149,9 @@ public final class Tier {
                 stripes == 1 ? 0 : -1,
                 () -> showsOnlyCopied ? copied.get() : Position.MAX);
     }
+
+    /** Fails unless this server's claim is still the newest. Blocking I/O. */
+    public void checkOwner() throws IOException {
+        owner.check();
+    }
 }

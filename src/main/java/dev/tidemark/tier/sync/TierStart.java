@@ -67,12 +67,12 @@ public final class TierStart {
 
     /** Runs a step that waits for the tier. */
     public static <T> Future<T> onWorker(Vertx vertx, Callable<T> step) {
-        return onWorker(vertx, "tidemark-tier-start", step);
+        return onWorker(vertx, "tidemark-tier-start", WORKERS, step);
     }
 
     /** Runs a step in a pool of its own, so that it needn't wait for restores. */
-    public static <T> Future<T> onWorker(Vertx vertx, String poolName, Callable<T> step) {
-        WorkerExecutor pool = pool(vertx, poolName, WORKERS);
+    public static <T> Future<T> onWorker(Vertx vertx, String poolName, int threads, Callable<T> step) {
+        WorkerExecutor pool = pool(vertx, poolName, threads);
         // Refer to the pool until the step has ended. Vert.x interrupts the threads of a pool that nobody refers to.
         return Workers.of(pool).call(step).eventually(pool::close);
     }

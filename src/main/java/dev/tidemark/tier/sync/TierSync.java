@@ -214,6 +214,8 @@ public final class TierSync {
     /** The deleted streams that aren't purged yet, with their numbers of stripes. Any thread. */
     private final Map<StreamId, Integer> deleted = new ConcurrentHashMap<>();
 
+    private final NewStreamUploads newStreams;
+
     /** Deleted streams whose clients wait for the tombstones in the tier. Any thread. */
     private final Queue<StreamId> unburied = new ConcurrentLinkedQueue<>();
 
@@ -275,6 +277,7 @@ public final class TierSync {
         // other.
         uploads = Workers.of(TierStart.pool(vertx, "tidemark-tier-" + data.id().substring(0, 8), 1));
         reads = readWorkers(vertx);
+        newStreams = new NewStreamUploads(shard, tier, uploads);
     }
 
     /** The archives of all awake streams, and the shared queue, each once. */
@@ -284,7 +287,7 @@ public final class TierSync {
                 shard.sharedQueue().stream()));
     }
 
-    private static Collection<TierUpload.Source> distinct(Stream<TierUpload.Source> sources) {
+    static Collection<TierUpload.Source> distinct(Stream<TierUpload.Source> sources) {
         return sources.collect(Collectors.toMap(
                         TierUpload.Source::id, source -> source, (one, same) -> one, LinkedHashMap::new))
                 .values();
@@ -538,6 +541,11 @@ public final class TierSync {
             tier.upload.uploadNow(shard.sources(stream));
             return this;
         }));
+    }
+
+    /** Completes once each later owner of the shard will find a new stream in the tier. */
+    public Future<Void> keepCreation(LiveStream stream) {
+        return newStreams.add(stream);
     }
 
     private static Future<Void> briefly(Future<?> upload) {

@@ -35,6 +35,12 @@ public final class SimulatedClaim {
 
         /** The number of connected replicas. */
         int replicas();
+
+        /** The number of replicas that confirm writes. */
+        int confirming();
+
+        /** The vote of the Sentinels. */
+        boolean isElected();
     }
 
     private final PrefixOwner owner;
@@ -70,7 +76,22 @@ public final class SimulatedClaim {
 
     public Future<Void> beat(Link link) {
         Connection redis = new Connection(link);
-        return lease.beat(() -> owner.beat(redis), redis, Future::succeededFuture);
+        return lease.beat(() -> owner.beat(redis), redis, () -> vote(link));
+    }
+
+    /** Fails if the Sentinels don't name a primary that lacks a replica. */
+    public Future<Void> confirm(Link link) {
+        Connection redis = new Connection(link);
+        return lease.renew(() -> owner.beat(redis))
+                .compose(ours -> replicas.countForClaim(redis))
+                .compose(counted -> vote(link))
+                .compose(elected -> elected
+                        ? Future.succeededFuture()
+                        : Future.failedFuture(new LiveLogException(LiveLogException.Kind.NOT_NOW, Replicas.CUT_OFF)));
+    }
+
+    private Future<Boolean> vote(Link link) {
+        return replicas.vote(() -> Future.succeededFuture(link.isElected()));
     }
 
     /** True if all replicas have the writes of a connection. */
@@ -149,7 +170,7 @@ public final class SimulatedClaim {
 
         @Override
         public Future<Integer> waitFor(int asked) {
-            return connected();
+            return atOnce(link::confirming);
         }
 
         @Override

@@ -3,7 +3,12 @@
  * that a complete read has each acknowledged event or reports its gap, and that there is no gap unless a replica was promoted.
  * Succession.pml has the other changes of Redis.
  *
- * Any step may wait for ever, and an owner may end at any moment. A request to the tier may arrive after its owner's end. The new primary
+ * A partition may cut the old primary's zone off before the promotion. Each owner falls on either side. With REPLICAS=2, a further replica
+ * stays in that zone, and confirms all writes. FEWER stands for redis.replicas: 1 then. With REPLICAS=0, nothing is promoted. With
+ * SENTINELS, a partition that is the first fault loses no event at all.
+ *
+ * Any step may wait for ever, as for a bucket that is slow, hangs, or lies beyond the partition. An owner may end at any moment. A request
+ * to the tier may arrive after its owner's end. The new primary
  * has replicas of its own, so its owners never look at the tier while they serve.
  *
  * Left out: clocks, ordinals, uploads, stop marks, mixed releases, cluster.unsafe_takeover, and progress. The comparison of epochs only
@@ -12,8 +17,18 @@
  * A define undoes a rule: NO_COPY (ids beyond the copy while the replica lacks them), NO_RECORD (no copy before the first event that it
  * lacks), NO_LOOK (a beat counts without the replica and the tier), NO_LISTING (a copy counts without a listing after it), NO_LEFT (a run
  * that was left is used), NO_NUMBER (a start doesn't compare the numbers), NO_WAIT (nor waits for a lease), COPY_FIRST (the tier gets a
- * number before Redis).
+ * number before Redis), NO_CREATION (a new stream isn't uploaded before an event that a replica lacks). With two replicas: WAIT_ONE (one
+ * replica confirms an append, and the reservation says that all have the events), NO_VOTE (the Sentinels aren't asked while one confirms).
  */
+#ifndef REPLICAS
+#define REPLICAS 2
+#endif
+#ifdef FEWER
+#define WAIT_ONE
+#define NAMES_RUN true
+#else
+#define NAMES_RUN lags
+#endif
 #define OWNERS 3
 #define EVENTS 2
 
@@ -30,6 +45,25 @@ typedef Keys { byte owner; byte number; byte high; byte holder; byte lostBelow; 
 Keys redis[2];
 bool promoted;
 #define HAS_REPLICAS (server == NEW || !promoted)
+
+/* True if a replica lagged before the partition. */
+bool hasLagged;
+
+/* True if the tier has the stream's record. */
+bool isInTier;
+
+#if defined(SENTINELS) && !(defined(NO_VOTE) && REPLICAS == 2)
+#define IS_ELECTED (!promoted || hasLagged)
+#define MAY_START_ON_OLD !promoted
+#else
+#define IS_ELECTED true
+#define MAY_START_ON_OLD true
+#endif
+#ifdef NO_CREATION
+#define IS_KEPT true
+#else
+#define IS_KEPT (ids != 0 || creation == KEPT)
+#endif
 
 /* The newest ReservationCopy. Its number is that of a claim, times 8, and a count. */
 typedef Copy { byte term; byte number; byte moves; byte high; bit server; bool hasLeftOld };
@@ -62,7 +96,7 @@ inline replicate() {
 
 inline finish() {
   ended[me] = true; hasLease[me] = false; state = ENDED; server = 0; term = 0; ours = 0; number = 0; high = 0; usable = 0; next = 0;
-  ids = 0; lostBelow = 0; lags = false; recorded = false; isNewRun = false; waits = false; copying = (copying == PUT -> PUT : NONE)
+  ids = 0; lostBelow = 0; lags = false; recorded = false; isNewRun = false; waits = false; creation = NONE; copying = (copying == PUT -> PUT : NONE)
 }
 
 /* The listing before a copy. */
@@ -76,24 +110,24 @@ active proctype Replica() {
 end:
   do
   :: d_step { !promoted -> replicate() }
-  :: d_step { !promoted && redis[NEW].high > 0 -> promoted = true }
+  :: d_step { !promoted && redis[NEW].high > 0 && REPLICAS > 0 -> promoted = true }
   od
 }
 
-mtype = { UNUSED, CLAIMED_REDIS, SEEN, STORED, MOVING, STARTING, SERVING, ENDED, NONE, WRITTEN, PUT, LISTING };
+mtype = { UNUSED, CLAIMED_REDIS, SEEN, STORED, MOVING, STARTING, SERVING, ENDED, NONE, WRITTEN, PUT, LISTING, KEPT };
 
 active [OWNERS] proctype Owner() {
   byte me = _pid, term, ours, number, high, usable, next, ids, lostBelow, o;
   bit server;
-  bool lags, recorded, isNewRun, waits;
-  mtype state = UNUSED, copying = NONE;
+  bool lags, recorded, isNewRun, waits, goesOn;
+  mtype state = UNUSED, copying = NONE, creation = NONE;
   Copy put;
 end:
   do
   /* The claim in Redis ends the connections of the owner there. An heir continues the term of an owner that has ended on this server. */
   :: atomic { state == UNUSED && started == me - 1 && (me == 1 || redis[NEW].high > 0) ->
        started = me;
-       if :: server = OLD :: promoted -> server = NEW fi;
+       if :: MAY_START_ON_OLD -> server = OLD :: promoted -> server = NEW fi;
        o = redis[server].owner; redis[server].owner = me; ours = 1 << me; state = CLAIMED_REDIS;
        number = redis[server].number; high = redis[server].high; ids = redis[server].ids; lostBelow = redis[server].lostBelow;
        if
@@ -122,7 +156,7 @@ end:
        lostBelow = (copy.number > number -> MAX(high, copy.high) : lostBelow);
 #endif
        isNewRun = me == 1 || copy.number > number || copy.server != server || copy.moves > 0;
-       high = MAX(high, lostBelow); number = MAX(number, copy.number); waits = isNewRun;
+       high = MAX(high, lostBelow); number = MAX(number, copy.number); waits = isNewRun; creation = (isInTier -> KEPT : NONE);
        if
        :: isNewRun -> state = MOVING; beginCopy()
        :: else -> state = STARTING
@@ -142,11 +176,14 @@ end:
   :: atomic { state == SERVING && CONNECTED && copying == NONE && reservations < RESERVATIONS + me - 1 && high < 7 ->
        reservations++;
        if :: HAS_REPLICAS -> lags = false; recorded = false :: server == OLD -> lags = true fi;
+#ifdef SENTINELS
+       hasLagged = hasLagged || (lags && !promoted);
+#endif
        number = MAX(number, term * 8) + 1; high++;
 #ifndef COPY_FIRST
        redis[server].number = number;
 #endif
-       redis[server].high = high; redis[server].holder = (lags -> server + 1 : 0); redis[server].lostBelow = lostBelow;
+       redis[server].high = high; redis[server].holder = (NAMES_RUN -> server + 1 : 0); redis[server].lostBelow = lostBelow;
        redis[server].ids = redis[server].ids | ids; copying = WRITTEN }
   :: d_step { copying == WRITTEN && state == SERVING && HAS_REPLICAS && !lags && !isNewRun -> replicate(); usable = high; copying = NONE }
 #ifdef NO_COPY
@@ -173,6 +210,10 @@ end:
        :: else -> usable = high; recorded = lags; isNewRun = false
        fi }
 
+  /* The upload of a new stream's record counts after a listing too. */
+  :: d_step { state == SERVING && lags && ids == 0 && creation == NONE -> isInTier = true; creation = LISTING }
+  :: d_step { creation == LISTING && !IS_OVER -> creation = KEPT }
+
   /* A beat, and an append. */
   :: d_step { state == SERVING && CONNECTED && HAS_REPLICAS -> replicate(); hasLease[me] = true }
 #ifdef NO_LOOK
@@ -181,25 +222,28 @@ end:
   :: d_step { state == SERVING && CONNECTED && !IS_OVER -> hasLease[me] = true }
 #endif
   :: atomic { state == SERVING && CONNECTED && next < usable && events < EVENTS &&
-#ifdef NO_RECORD
-       true ->
+#if defined(NO_RECORD) || (defined(WAIT_ONE) && REPLICAS == 2)
+#define MAY_GO_ON IS_KEPT
 #else
-       (HAS_REPLICAS || recorded) ->
+#define MAY_GO_ON (recorded && IS_ELECTED && IS_KEPT)
 #endif
+       (HAS_REPLICAS || MAY_GO_ON) ->
+       goesOn = MAY_GO_ON;
        events++; ids = ids | 1 << next; redis[server].ids = ids; acknowledged = acknowledged | 1 << next; next++;
        if
        :: HAS_REPLICAS -> replicate()
-#ifdef NO_RECORD
-       :: skip
-#else
-       :: recorded
-#endif
-       fi }
+       :: goesOn
+       fi;
+       goesOn = false }
 
   /* A complete read. `.ci/model` demands that each statement is reached, so also each of these cases. */
   :: atomic { hasLease[me] ->
        assert(((acknowledged & ~ids) >> lostBelow) == 0);
+       assert(acknowledged == 0 || ids != 0 || creation != NONE);
        assert(promoted || lostBelow == 0);
+#if defined(SENTINELS) && !defined(FEWER)
+       assert(hasLagged || (acknowledged & ~ids) == 0);
+#endif
        if
        :: server == NEW && (acknowledged & ~ids) != 0 && ids >> lostBelow -> skip  /* a gap with an event on each side of the split */
        :: server == NEW && me > 1 && lostBelow == 0 && acknowledged == ids && ids > 1 -> skip /* a fail-over without a gap */

@@ -65,7 +65,7 @@ public final class Holds {
     }
 
     boolean mayHoldNextJob() {
-        return trap != null || (oneJobIn > 0 && dice.oneIn(oneJobIn));
+        return trap != null || world.requestMs > 0 || world.hangsOnceMs > 0 || (oneJobIn > 0 && dice.oneIn(oneJobIn));
     }
 
     /**
@@ -74,6 +74,12 @@ public final class Holds {
      * @param goOn lets the job go on after so many nanoseconds; the earliest call counts
      */
     boolean holds(JobThread thread, LongConsumer goOn) {
+        long delayMs = thread.job.delayMs;
+        thread.job.delayMs = 0;
+        if (delayMs > 0 && !thread.hasMonitor()) {
+            goOn.accept(delayMs * 1_000_000);
+            return true;
+        }
         boolean isCaught = trap != null && trap.kind == JobKind.ofThisThread() && trap.pointsLeft-- <= 0;
         boolean byChance = trap == null && oneJobIn > 0 && dice.oneIn(8);
         if (!(isCaught || byChance) || thread.hasMonitor()) {

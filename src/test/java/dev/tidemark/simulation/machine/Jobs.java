@@ -24,6 +24,8 @@ final class Jobs {
         final Runnable work;
         /** Time of all its holds. */
         long heldNs;
+        /** Time for which it waits for the bucket at its next point. */
+        long delayMs;
 
         /** The number of holds that have ended. The return from an earlier hold does nothing. */
         private int returns;

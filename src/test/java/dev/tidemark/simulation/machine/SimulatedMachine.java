@@ -57,6 +57,9 @@ public final class SimulatedMachine implements Machine, Network {
     /** True until a node listens. The tier doesn't fail for it, as if it had started before the outage. */
     public boolean isJoining;
 
+    /** True while a partition keeps this process from the tier. */
+    public boolean isCutFromTier;
+
     public boolean isDiskFull;
 
     /** Time by which the clock is ahead of the world's. */
@@ -274,12 +277,7 @@ public final class SimulatedMachine implements Machine, Network {
                 ? 0
                 : Integer.parseInt(settings.keys().prefix().replaceAll("\\D", ""));
         FakePrefix prefix = new FakePrefix(
-                primary.get(shard),
-                world.redisReports,
-                owner,
-                SimulatedReplicas.of(settings.safety(), clock),
-                vertx,
-                clock);
+                primary.get(shard), world.redisReports, owner, SimulatedReplicas.of(settings, clock), vertx, clock);
         moves.add(() -> prefix.moveTo(primary.get(shard)));
         return prefix;
     }
@@ -301,7 +299,8 @@ public final class SimulatedMachine implements Machine, Network {
 
     @Override
     public ClusterTable table(Vertx on, RedisSettings settings) {
-        return new FakeTable(() -> primary.get(0), world.time, () -> cutsFromTable > 0);
+        return new FakeTable(
+                () -> primary.get(0), world.time, () -> cutsFromTable > 0, SimulatedReplicas.hasSentinels(settings));
     }
 
     @Override

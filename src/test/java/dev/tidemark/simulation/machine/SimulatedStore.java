@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 
-/** One process's use of the bucket. Fault model: a request fails, and a failed write may have happened, or happen much later. Objects are never damaged. */
+/** One process's use of the bucket. Fault model: a request is slow, hangs or fails, and a failed write may have happened, or happen much later. Objects are never damaged. */
 record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String, byte[]> bucket)
         implements ObjectStore {
     static SimulatedStore of(World world, SimulatedMachine machine, StoreUrl url) {
@@ -81,9 +81,19 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     }
 
     /** A response may be outdated when it arrives. */
-    private static <T> T onItsWay(T response) {
-        YieldPoints.pass();
+    private <T> T onItsWay(T response) {
+        travel();
         return response;
+    }
+
+    /** The way to the bucket, or back. */
+    private void travel() {
+        long ms = world.requestMs / 2 + world.hangsOnceMs;
+        if (ms > 0 && Thread.currentThread() instanceof JobThread thread) {
+            world.hangsOnceMs = 0;
+            thread.job.delayMs = ms;
+        }
+        YieldPoints.pass();
     }
 
     @Override
@@ -92,8 +102,9 @@ record SimulatedStore(World world, SimulatedMachine machine, NavigableMap<String
     }
 
     private void reach() throws IOException {
-        YieldPoints.pass();
+        travel();
         if (!machine.isAlive()
+                || machine.isCutFromTier
                 || (!machine.isJoining
                         && world.failingRequestsPercent > 0
                         && world.machineDice.nextInt(100) < world.failingRequestsPercent)) {

@@ -57,6 +57,10 @@ public final class World {
     public int failingForcesMax = Integer.MAX_VALUE;
 
     public int failingRequestsPercent;
+    /** Time that each request to the bucket takes. */
+    public long requestMs;
+    /** Unless 0, the next request to the bucket hangs for so long. */
+    public long hangsOnceMs;
     /** A pattern for writes to the bucket that fail, such as {@code put s/.*seg}. */
     public String refusedWrites = "";
     /** The same for the names of objects that are read. */

@@ -51,8 +51,12 @@ public final class PlainRedis implements AutoCloseable {
 
     /** Connects to a Redis on a port of this machine. */
     public static PlainRedis at(int port) {
+        return at(InetAddress.getLoopbackAddress().getHostAddress(), port);
+    }
+
+    public static PlainRedis at(String host, int port) {
         try {
-            return new PlainRedis(SocketChannel.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
+            return new PlainRedis(SocketChannel.open(new InetSocketAddress(host, port)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -76,6 +76,12 @@ public final class LocalCluster implements AutoCloseable {
                         "true"));
     }
 
+    /** A cluster with the server's defaults, also for {@code redis.replicas}. It has no node yet. */
+    public static LocalCluster inZones(Path dir, int shards, NodeNetwork network, ZonedRedis redis) throws IOException {
+        return new LocalCluster(dir, shards, network, redis)
+                .with(Map.of("TIDEMARK_REDIS_REPLICAS", "auto", "TIDEMARK_INSECURE", "true"));
+    }
+
     /** Adds settings for the nodes that start from now on. */
     public LocalCluster with(Map<String, String> settings) {
         moreSettings.putAll(settings);

@@ -3,8 +3,10 @@ package dev.tidemark.support.cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 
 /**
  * Addresses for the nodes of a {@link LocalCluster}. Either all are the loopback address, or each node has one of its own in a network
@@ -19,15 +21,18 @@ public final class NodeNetwork implements AutoCloseable {
 
     private final List<Place> places = new ArrayList<>();
 
+    /** The places that have no node yet. */
+    private final Queue<Place> reserved = new ArrayDeque<>();
+
     /**
      * The place where a node runs.
      *
      * @param name of its namespace, and of the device that leads there; empty on loopback
      * @param host its address
      */
-    record Place(String name, String host) {
+    public record Place(String name, String host) {
         /** Words before a command that is to run here. */
-        List<String> entry() {
+        public List<String> entry() {
             return name.isEmpty() ? List.of() : List.of("ip", "netns", "exec", name);
         }
     }
@@ -67,8 +72,19 @@ public final class NodeNetwork implements AutoCloseable {
         return range.isEmpty() ? "127.0.0.1" : range + "1";
     }
 
-    /** Makes a place for one more node. */
+    /** Makes the place of a later node, so that other processes can run there too. */
+    synchronized Place reserve() {
+        Place place = newPlace();
+        reserved.add(place);
+        return place;
+    }
+
+    /** The place for one more node. */
     synchronized Place add() {
+        return reserved.isEmpty() ? newPlace() : reserved.remove();
+    }
+
+    private Place newPlace() {
         if (range.isEmpty()) {
             return new Place("", host());
         }
@@ -92,6 +108,25 @@ public final class NodeNetwork implements AutoCloseable {
 
     public static void mend(Place place) {
         run("ip link set " + place.name() + " up");
+    }
+
+    /** Drops all packets between a place and the others. The test still reaches each of them. */
+    public synchronized void partition(Place zone) {
+        changeNeighbours(zone, "replace %s lladdr 02:00:00:00:00:01 nud permanent");
+    }
+
+    public synchronized void reunite(Place zone) {
+        changeNeighbours(zone, "del %s");
+    }
+
+    private void changeNeighbours(Place zone, String change) {
+        for (Place other : places) {
+            if (!other.equals(zone)) {
+                run(
+                        "ip -n " + zone.name() + " neighbour " + change.formatted(other.host()) + " dev eth0",
+                        "ip -n " + other.name() + " neighbour " + change.formatted(zone.host()) + " dev eth0");
+            }
+        }
     }
 
     /** @throws IllegalStateException if one of the commands fails */

@@ -1,0 +1,52 @@
+package dev.tidemark.keeper.append;
+
+import dev.tidemark.event.id.Position;
+import dev.tidemark.keeper.Durability;
+import dev.tidemark.keeper.stripe.StripeContext;
+import io.vertx.core.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a new stream's first append back while a replica of Redis lags, until the tier has the stream. A next owner on
+ * that replica reports lost events as a gap, but only in the streams that it knows. On the keeper's event loop.
+ */
+final class FirstAppend {
+    private static final long RETRY_MS = 500;
+
+    private final StripeContext context;
+
+    private boolean isKept;
+
+    /** The last attempt to copy the stream; null before the first. */
+    private @Nullable Future<?> copy;
+
+    private long triedNs;
+
+    FirstAppend(StripeContext context) {
+        this.context = context;
+    }
+
+    /** True if events may be stored. Otherwise begins to copy the stream. */
+    boolean isAllowed() {
+        isKept = isKept || check();
+        return isKept;
+    }
+
+    private boolean check() {
+        Durability durability = context.loop.durability;
+        // Without a lag, all replicas have confirmed a write that followed the creation.
+        if (!durability.mayLoseNewStreams() || context.stream.newestKnown().isAfter(Position.ZERO)) {
+            return true;
+        }
+        if (copy == null || (copy.failed() && context.sinceMs(triedNs) >= RETRY_MS)) {
+            triedNs = context.clock.monotonicNs();
+            copy = durability.keepCreation(context.stream);
+        }
+        return copy.succeeded();
+    }
+
+    /** True if appends are held back. */
+    boolean waits() {
+        return !isKept && copy != null;
+    }
+}
