@@ -62,7 +62,7 @@ import org.slf4j.LoggerFactory;
  *       is why the code works from {@code readableThrough()}, which otherwise equals W.
  * </ul>
  */
-class FoldCycle {
+final class FoldCycle {
     private static final Logger LOG = LoggerFactory.getLogger(FoldCycle.class);
 
     /** Number of entries of each stripe that {@link #lookAhead} reads. */
@@ -112,7 +112,7 @@ class FoldCycle {
         }
         return Future.succeededFuture()
                 .compose(begun -> {
-                    fold.verified(verifyBeforeFold(fold));
+                    fold.verified(fold.archive.verifyBeforeFold());
                     return loadState(fold);
                 })
                 .compose(known -> HoleRepair.run(reader, fold))
@@ -122,16 +122,6 @@ class FoldCycle {
                     fold.trimEnded(trimmed.cause());
                     return Future.succeededFuture(fold.archive.watermark());
                 }));
-    }
-
-    /** Step 0: verifies the archive's files before a fold. Returns the position up to which they are intact. */
-    Position verifyBeforeFold(StreamFold fold) {
-        return fold.archive.verifyBeforeFold();
-    }
-
-    /** Verifies the archive's files before a trim. Returns the position up to which they are intact. */
-    Position verifyBeforeTrim(StreamFold fold) {
-        return fold.archive.verify();
     }
 
     /**
@@ -192,7 +182,7 @@ class FoldCycle {
      * Ends the refolding, once memory and live log have no more events of the lost files. The events that weren't found
      * are archived as lost, before any newer event. Returns true, so that the cycle continues with the newer events.
      */
-    Future<Boolean> endSearch(StreamFold fold) {
+    private Future<Boolean> endSearch(StreamFold fold) {
         // The range of the lost files in which no event was found.
         Gap nothing = new Gap(fold.archive.readableThrough(), fold.refoldThrough(), Gap.Reason.LOST);
         List<Integer> stripes =
@@ -495,7 +485,7 @@ class FoldCycle {
     /** Throws if the archive's files no longer hold all folded events. Nothing may be trimmed in that case. */
     void throwUnlessVerified(StreamFold fold) {
         Position before = fold.archivedThrough();
-        if (!verifyBeforeTrim(fold).equals(before)) {
+        if (!fold.archive.verify().equals(before)) {
             throw new ArchiveException(
                     ArchiveException.Kind.DAMAGED,
                     "files of the archive were lost: what they held is folded again first");
@@ -505,12 +495,7 @@ class FoldCycle {
     /** The position below which entries are trimmed: the bound of retention, capped at W and at the safe mark. */
     Position trimBelow(StreamFold fold, TrimBounds.Bounds wanted) {
         Position kept = Position.min(fold.archive.readableThrough(), safe.of(fold.stream.id()));
-        return Position.min(retentionBound(fold, wanted), kept.next());
-    }
-
-    /** The position below which retention wants entries removed, before W and the safe mark cap it. */
-    Position retentionBound(StreamFold fold, TrimBounds.Bounds wanted) {
-        return trims.retentionBound(fold, wanted);
+        return Position.min(trims.retentionBound(fold, wanted), kept.next());
     }
 
     /** Number of events that exceed the live log's limit, but can't be trimmed because they aren't folded. */

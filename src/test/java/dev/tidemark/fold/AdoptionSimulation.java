@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.adopt.Adopter;
 import dev.tidemark.adopt.SimulatedSource;
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.MemoryArchive;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.event.Seeds;
@@ -18,7 +17,6 @@ import dev.tidemark.keeper.AdoptedWorld;
 import dev.tidemark.livelog.ManagedLiveLog;
 import dev.tidemark.read.StreamReads;
 import dev.tidemark.retention.Windows;
-import dev.tidemark.stream.AdoptedWriter;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.SafeMark;
 import io.vertx.core.Future;
@@ -47,7 +45,7 @@ import java.util.Random;
  * what is forced in the archive. At the end: every reader has every entry that was taken in, and was told of each loss. If Redis counts,
  * events and losses together are all entries that were written.
  */
-class AdoptionSimulation implements Simulation {
+final class AdoptionSimulation implements Simulation {
     private static final int EVENT_BYTES_MAX = 1 << 20;
     private static final Adoption ADOPTION = new Adoption("shop", SimulatedSource.KEY);
 
@@ -111,11 +109,6 @@ class AdoptionSimulation implements Simulation {
         adopt();
     }
 
-    /** The archive as readers have it; a test that breaks it on purpose gives another. */
-    ArchiveReader readable(ArchiveReader archive) {
-        return archive;
-    }
-
     @Override
     public List<String> trace() {
         return trace;
@@ -126,14 +119,14 @@ class AdoptionSimulation implements Simulation {
     }
 
     private StreamReads newReads() {
-        return SimulatedReads.of(world::find, stream -> readable(world.archive(stream)), liveLog, loop, clock);
+        return SimulatedReads.of(world::find, stream -> world.archive(stream), liveLog, loop, clock);
     }
 
     private Adopter newAdopter() {
         StreamReads now = reads;
         Adopter made = new Adopter(
                 source.connector(),
-                takeIn(world),
+                world,
                 (stream, id, payload) -> now.event(stream.name(), id.entryId())
                         .map(event -> Arrays.equals(event.payload(), payload))
                         .otherwise(false),
@@ -162,13 +155,8 @@ class AdoptionSimulation implements Simulation {
         return made.future();
     }
 
-    /** The stream's side of the adopter; a test that breaks it on purpose gives another. */
-    AdoptedWriter takeIn(AdoptedWriter real) {
-        return real;
-    }
-
     /** Lets entries be trimmed up to here. */
-    void archived(Position watermark) {
+    private void archived(Position watermark) {
         adopter.archived(world.stream(), watermark);
     }
 
@@ -289,8 +277,8 @@ class AdoptionSimulation implements Simulation {
 
     // ---- fold and trim
 
-    /** Folds all of a stream; a test that breaks it on purpose does more. */
-    Future<Position> fold(LiveStream stream) {
+    /** Folds all of a stream. */
+    private Future<Position> fold(LiveStream stream) {
         if (!stream.snapshot().isOpen()) {
             return Future.succeededFuture(Position.ZERO);
         }

@@ -2,16 +2,7 @@ package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
-import dev.tidemark.archive.ArchivePage;
-import dev.tidemark.archive.ArchiveReader;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.fold.WrongAdoptedWriter.Fault;
-import dev.tidemark.stream.AdoptedWriter;
-import dev.tidemark.stream.LiveStream;
-import dev.tidemark.support.build.PlantedBug;
 import dev.tidemark.support.build.Slow;
-import io.vertx.core.Future;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,65 +30,5 @@ class AdoptionSimulationTest {
     @Test
     void theSameSeedGivesTheSameTrace() {
         Simulation.assertRepeatable(10, AdoptionSimulation::new);
-    }
-
-    @Test
-    @PlantedBug
-    void aTrimThatDoesntWaitForTheFoldIsFound() {
-        Simulation.assertFound("a trim that doesn't wait for the fold", seed -> new AdoptionSimulation(seed) {
-            @Override
-            Future<Position> fold(LiveStream stream) {
-                archived(stream.snapshot().tail());
-                return super.fold(stream);
-            }
-        });
-    }
-
-    @Test
-    @PlantedBug
-    void aBeginningThatIsForgottenIsFound() {
-        assertFound(Fault.FORGETS_ITS_BEGINNING, "no gap has");
-    }
-
-    @Test
-    @PlantedBug
-    void aKeyThatWentUnreadAndUntoldIsFound() {
-        assertFound(Fault.FORGETS_A_KEY, "a key that a rule saw");
-    }
-
-    @Test
-    @PlantedBug
-    void aLossAtTheEndThatWaitsForAnEntryIsFound() {
-        assertFound(Fault.WAITS_FOR_AN_ENTRY, ", at the end");
-    }
-
-    @Test
-    @PlantedBug
-    void aDeletedEntryThatIsToldElsewhereIsFound() {
-        assertFound(Fault.TELLS_TOO_FAR_ON, ", before an event");
-    }
-
-    private static void assertFound(Fault fault, String symptom) {
-        Simulation.assertFoundSoon(fault.name(), symptom, seed -> new AdoptionSimulation(seed) {
-            @Override
-            AdoptedWriter takeIn(AdoptedWriter real) {
-                return new WrongAdoptedWriter(real, fault);
-            }
-        });
-    }
-
-    @Test
-    @PlantedBug
-    void aLossThatTheArchiveKeepsToItselfIsFound() {
-        Simulation.assertFound("an archived loss that isn't told", seed -> new AdoptionSimulation(seed) {
-            @Override
-            ArchiveReader readable(ArchiveReader archive) {
-                return PipelineSimulationTest.answering(
-                        archive,
-                        answer -> answer instanceof ArchivePage page
-                                ? PipelineSimulationTest.withGaps(page, gaps -> Stream.empty())
-                                : answer);
-            }
-        });
     }
 }

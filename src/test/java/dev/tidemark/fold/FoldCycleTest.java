@@ -109,21 +109,7 @@ class FoldCycleTest {
     }
 
     @Test
-    void aMutantThatTrimsByTheWindowLosesEventsAndIsCaught() {
-        FoldWorld mutant = new FoldWorld(
-                Map.of(Setting.LIVE_MAX_EVENTS, 1L, Setting.CHUNK_MAX_EVENTS, 10L),
-                FoldWorld.Mutant.TRIMS_BY_THE_WINDOW);
-        assertTrue(losesEvents(mutant), "a trim by the window must show in what is stored");
-    }
-
-    @Test
-    void aMutantThatTrimsBeforeItFoldsLosesEventsAndIsCaught() {
-        FoldWorld mutant = new FoldWorld(KEEP_3, FoldWorld.Mutant.TRIMS_BEFORE_IT_FOLDS);
-        assertTrue(losesEvents(mutant), "a trim before the fold must show in what is stored");
-    }
-
-    @Test
-    void theRealCycleLosesNothingWhereTheMutantsDo() {
+    void failingFoldsBetweenAppendsLoseNothing() {
         assertTrue(!losesEvents(new FoldWorld(KEEP_3)));
         assertTrue(!losesEvents(new FoldWorld(Map.of(Setting.LIVE_MAX_EVENTS, 1L, Setting.CHUNK_MAX_EVENTS, 10L))));
     }

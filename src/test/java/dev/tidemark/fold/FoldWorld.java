@@ -20,57 +20,9 @@ final class FoldWorld {
     private StreamFold fold;
 
     FoldWorld(Map<Setting, Long> chosen) {
-        this(chosen, Mutant.NONE);
-    }
-
-    FoldWorld(Map<Setting, Long> chosen, Mutant mutant) {
         keeper = new KeeperWorld(chosen);
-        cycle = mutant.cycle(keeper);
+        cycle = new FoldCycle(keeper, keeper.liveLog, keeper.liveLog, new Windows(), SafeMark.NOT_NEEDED, keeper.clock);
         fold = new StreamFold(keeper.liveStream(), keeper.archive);
-    }
-
-    /** The cycle as it must not be. */
-    enum Mutant {
-        NONE {
-            @Override
-            FoldCycle cycle(KeeperWorld world) {
-                return new FoldCycle(
-                        world, world.liveLog, world.liveLog, new Windows(), SafeMark.NOT_NEEDED, world.clock);
-            }
-        },
-        /** Trims what retention wants before it folds. */
-        TRIMS_BEFORE_IT_FOLDS {
-            @Override
-            FoldCycle cycle(KeeperWorld world) {
-                return new FoldCycle(
-                        world, world.liveLog, world.liveLog, new Windows(), SafeMark.NOT_NEEDED, world.clock) {
-                    @Override
-                    Future<Boolean> foldSlice(StreamFold fold) {
-                        return trim(fold).compose(trimmed -> super.foldSlice(fold));
-                    }
-
-                    @Override
-                    Position trimBelow(StreamFold fold, TrimBounds.Bounds wanted) {
-                        return retentionBound(fold, wanted);
-                    }
-                };
-            }
-        },
-        /** Trims to the window instead of W. */
-        TRIMS_BY_THE_WINDOW {
-            @Override
-            FoldCycle cycle(KeeperWorld world) {
-                return new FoldCycle(
-                        world, world.liveLog, world.liveLog, new Windows(), SafeMark.NOT_NEEDED, world.clock) {
-                    @Override
-                    Position trimBelow(StreamFold fold, TrimBounds.Bounds wanted) {
-                        return retentionBound(fold, wanted);
-                    }
-                };
-            }
-        };
-
-        abstract FoldCycle cycle(KeeperWorld world);
     }
 
     /** A start after a kill: the fold knows nothing any more. */

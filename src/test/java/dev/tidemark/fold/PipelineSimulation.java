@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.ArchiveException;
-import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.NewEvent;
@@ -26,7 +25,6 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.read.View;
 import dev.tidemark.retention.Windows;
 import dev.tidemark.stream.LiveStream;
-import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +62,7 @@ import java.util.stream.Stream;
  * forced in the archive, every answer in order and without a hole that isn't announced; at the end: every acknowledged event given once to
  * every reader, unless Redis lost it from where only Redis had it, and then announced.
  */
-class PipelineSimulation implements Simulation {
+final class PipelineSimulation implements Simulation {
     /** Those that decide most fail most. */
     private static final List<Command> COMMANDS = Stream.concat(
                     Stream.of(
@@ -81,7 +79,6 @@ class PipelineSimulation implements Simulation {
 
     private final Random random;
     private final KeeperWorld world;
-    private final Windows windows = new Windows();
     private final FoldCycle cycle;
     private final SimulatedLoop loop;
     private final Ledger ledger = new Ledger();
@@ -133,7 +130,7 @@ class PipelineSimulation implements Simulation {
         world.ask(ArchivedStripes::archived);
         loop = new SimulatedLoop(world.clock);
         tier = new SimulatedTier(seed, world, this::note);
-        cycle = newCycle(world, checkedTrims(), tier);
+        cycle = new FoldCycle(world, world.liveLog, checkedTrims(), new Windows(), tier, world.clock);
         fold = newFold();
         reads = newReads();
         readers = new SimulatedReaders(random, ledger, loop, world.liveStream(), reads);
@@ -146,21 +143,6 @@ class PipelineSimulation implements Simulation {
         image = world.liveLog.image();
         olderRedis = new OlderRedis(seed, world);
         note("stripes " + stripes + ", window " + windowMs + " ms, " + chosen + (forgetful ? ", Redis forgets" : ""));
-    }
-
-    /** The cycle under test; a test that breaks it on purpose makes another. */
-    FoldCycle newCycle(KeeperWorld of, LiveLogTrimmer trimmer, SafeMark safe) {
-        return new FoldCycle(of, of.liveLog, trimmer, windows, safe, of.clock);
-    }
-
-    /** The archive as readers have it; a test that breaks it on purpose gives another. */
-    ArchiveReader readable(ArchiveReader archive) {
-        return archive;
-    }
-
-    /** Time before W that pruning leaves alone; a test that breaks it on purpose gives another. */
-    long keptMs(LiveStream stream) {
-        return ArchivedStripes.neededMs(stream);
     }
 
     KeeperWorld world() {
@@ -180,10 +162,8 @@ class PipelineSimulation implements Simulation {
         return new StreamFold(world.liveStream(), world.archive);
     }
 
-    /** The reads of a process; a test that breaks them on purpose gives others. */
-    Reads newReads() {
-        return SimulatedReads.of(
-                name -> world.liveStream(), stream -> readable(world.archive), world.liveLog, loop, world.clock);
+    private Reads newReads() {
+        return SimulatedReads.of(name -> world.liveStream(), stream -> world.archive, world.liveLog, loop, world.clock);
     }
 
     @Override
@@ -310,7 +290,9 @@ class PipelineSimulation implements Simulation {
 
     private void prune() {
         if (folding.isComplete() && !fold.isCopying()) {
-            pruning.step(keptMs(world.liveStream()), tier.of(world.liveStream().id()));
+            pruning.step(
+                    ArchivedStripes.neededMs(world.liveStream()),
+                    tier.of(world.liveStream().id()));
             if (world.archive.isDead()) {
                 kill();
             }

@@ -1,7 +1,6 @@
 package dev.tidemark.fold;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.tidemark.support.Seed;
 import java.util.ArrayList;
@@ -12,8 +11,6 @@ import java.util.function.LongFunction;
 public interface Simulation {
     int STEPS = 120;
     int FAILURES_MAX = 50;
-    /** Seeds within which a bug that somebody builds in is found. */
-    int SEEDS_TO_FIND = 400;
 
     /** Runs some steps, and checks everything at the end. */
     void run(int steps);
@@ -50,30 +47,5 @@ public interface Simulation {
             second.run(STEPS);
             assertEquals(first.trace(), second.trace());
         }
-    }
-
-    /** Fails if a bug that somebody has built in isn't found. */
-    static void assertFound(String bug, LongFunction<? extends Simulation> broken) {
-        assertFound(bug, "", SEEDS_TO_FIND, broken);
-    }
-
-    /** Like {@link #assertFound}, with half as many seeds, and by the check whose message has {@code symptom}. */
-    static void assertFoundSoon(String bug, String symptom, LongFunction<? extends Simulation> broken) {
-        assertFound(bug, symptom, SEEDS_TO_FIND / 2, broken);
-    }
-
-    private static void assertFound(String bug, String symptom, int seeds, LongFunction<? extends Simulation> broken) {
-        for (long seed = 1; seed <= seeds; seed++) {
-            try {
-                broken.apply(seed).run(STEPS);
-            } catch (AssertionError | RuntimeException found) {
-                if (String.valueOf(found.getMessage()).contains(symptom)) {
-                    System.out.println(bug + " is found by seed " + seed + ": "
-                            + SimulatedPacking.shortened(String.valueOf(found.getMessage())));
-                    return;
-                }
-            }
-        }
-        fail(bug + " isn't found");
     }
 }

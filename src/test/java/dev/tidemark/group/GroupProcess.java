@@ -5,10 +5,6 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.group.delivery.ShardGroups;
-import dev.tidemark.group.journal.Change;
-import dev.tidemark.group.journal.JournalCodec;
-import dev.tidemark.group.journal.JournalRecord;
-import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.Reads;
 import dev.tidemark.read.World;
 import dev.tidemark.runtime.ClientMemory;
@@ -27,7 +23,6 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     private final World world;
     private final StoredJournal journal;
     private final Random random;
-    private final GroupMutant mutant;
     private final GroupStream source;
 
     boolean alive = true;
@@ -41,11 +36,10 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     int timers;
     int appends;
 
-    GroupProcess(World world, StoredJournal journal, Random random, GroupMutant mutant) {
+    GroupProcess(World world, StoredJournal journal, Random random) {
         this.world = world;
         this.journal = journal;
         this.random = random;
-        this.mutant = mutant;
         source = new LocalGroupStream(world, reads(world.reads()), () -> this);
         groups = new ShardGroups(this, List.of(this), Promise::promise, world, memory, new HashSet<>());
     }
@@ -61,19 +55,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
                                 : (Reads.Scan) (eventsMax, bytesMax) -> ((Reads.Scan) scan)
                                         .next(
                                                 random.nextBoolean() ? eventsMax : 1 + random.nextInt(eventsMax) % 8,
-                                                bytesMax)
-                                        .map(this::mutated)));
-    }
-
-    private ReadPage mutated(ReadPage page) {
-        boolean passes = mutant == GroupMutant.PASSES_WHAT_IS_AWAY && !page.complete();
-        return new ReadPage(
-                page.events(),
-                mutant == GroupMutant.HIDES_GAPS ? List.of() : page.gaps(),
-                page.cursor(),
-                page.end(),
-                page.bounded() || passes,
-                page.complete() || passes);
+                                                bytesMax)));
     }
 
     @Override
@@ -170,36 +152,19 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
         appends++;
         Promise<List<Position>> answer = Promise.promise();
         later(() -> {
-            if (!end.equals(journal.end) && mutant != GroupMutant.NO_EXPECTED_END) {
+            if (!end.equals(journal.end)) {
                 answer.fail(new Problem(Problem.Kind.PRECONDITION_FAILED, "it ends elsewhere"));
                 return;
             }
             boolean fails = failsOneIn > 0 && random.nextInt(failsOneIn) == 0;
             int count = fails ? random.nextInt(records.size() + 1) : records.size();
-            List<Position> ids = journal.add(
-                    records.subList(0, count).stream().map(this::mutated).toList());
+            List<Position> ids = journal.add(records.subList(0, count));
             later(() -> answer.handle(
                     fails
                             ? Future.failedFuture(Problem.unavailable(Problem.Stored.UNKNOWN, "Redis is away"))
                             : Future.succeededFuture(ids)));
         });
         return answer.future();
-    }
-
-    private byte[] mutated(byte[] bytes) {
-        if (mutant == GroupMutant.NONE) {
-            return bytes;
-        }
-        JournalRecord record = JournalCodec.readOrNull(bytes);
-        List<Change> changes = record.changes().stream()
-                .filter(change ->
-                        mutant != GroupMutant.POSITION_WITHOUT_PENDING || !(change instanceof Change.SetState))
-                .map(change -> mutant == GroupMutant.RECORDS_WITHOUT_THE_POSITION_BEFORE
-                                && change instanceof Change.SetPosition place
-                        ? new Change.SetPosition(null, place.position(), place.ordinal(), place.reset())
-                        : change)
-                .toList();
-        return JournalCodec.write(new JournalRecord(record.group(), changes, record.part()));
     }
 
     @Override
@@ -220,7 +185,7 @@ final class GroupProcess implements GroupStore, JournalLog, EventLoop {
     @Override
     public void prune(Position through) {
         if (alive) {
-            journal.prune(mutant == GroupMutant.PRUNES_THE_SNAPSHOTS ? journal.end : through);
+            journal.prune(through);
         }
     }
 

@@ -46,7 +46,6 @@ final class GroupSimulation {
 
     final List<String> trace = new ArrayList<>();
     private final Random random;
-    private final GroupMutant mutant;
     private final World world = new World().stepped();
     private final StoredJournal journal = new StoredJournal();
     private final GroupHistory.Ticks ticks = new GroupHistory.Ticks();
@@ -84,9 +83,8 @@ final class GroupSimulation {
     int takesInPauses;
     int discarded;
 
-    GroupSimulation(long seed, GroupMutant mutant, boolean withKeys, boolean waits) {
+    GroupSimulation(long seed, boolean withKeys, boolean waits) {
         this.waits = waits;
-        this.mutant = mutant;
         journal.trace = trace::add;
         random = new Random(new SplittableRandom(seed).nextLong());
         losesEvents = random.nextInt(3) == 0;
@@ -111,7 +109,7 @@ final class GroupSimulation {
     }
 
     private void start() {
-        processes.add(new GroupProcess(world, journal, random, mutant));
+        processes.add(new GroupProcess(world, journal, random));
     }
 
     private <T> T pick(List<T> all) {
@@ -297,10 +295,6 @@ final class GroupSimulation {
         processes.clear();
         calls.forEach(call -> call.ended.run());
         calls.clear();
-        if (mutant == GroupMutant.ANSWERS_BEFORE_IT_STORES && journal.end.isAfter(journal.kept)) {
-            journal.records.pollLastEntry();
-            journal.end = journal.records.lastKey();
-        }
         start();
     }
 

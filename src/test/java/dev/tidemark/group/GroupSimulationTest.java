@@ -9,8 +9,6 @@ import dev.tidemark.support.build.Slow;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
 /** {@code -Dtidemark.seed} repeats a seed, and prints the trace of a failure; {@code -Dtidemark.seeds} runs so many from there. */
@@ -19,14 +17,10 @@ class GroupSimulationTest {
 
     private static final long FIRST = Seed.or(0);
     private static final int SEEDS = Seed.count(300);
-    private static final int STEPS = 250;
+    static final int STEPS = 250;
 
-    private static GroupSimulation run(long seed, GroupMutant mutant) {
-        return run(seed, mutant, false);
-    }
-
-    private static GroupSimulation run(long seed, GroupMutant mutant, boolean withKeys) {
-        return run(seed, new GroupSimulation(seed, mutant, withKeys, false));
+    private static GroupSimulation run(long seed, boolean withKeys) {
+        return run(seed, new GroupSimulation(seed, withKeys, false));
     }
 
     private static GroupSimulation run(long seed, GroupSimulation simulation) {
@@ -50,19 +44,19 @@ class GroupSimulationTest {
     /** In this seed, an incomplete page has a later due event but not the first one. */
     @Test
     void aTakeDoesNotReadForEver() {
-        assertDoesNotThrow(() -> run(16_248, GroupMutant.NONE));
+        assertDoesNotThrow(() -> run(16_248, false));
     }
 
     /** In this seed, an old owner answers a take after the new one has answered the acknowledgement of its event. */
     @Test
     void aLateAnswerIsJudgedByTheTimeOfItsTake() {
-        assertDoesNotThrow(() -> run(27_010_105_179L, GroupMutant.NONE));
+        assertDoesNotThrow(() -> run(27_010_105_179L, false));
     }
 
     @Test
     void everyEventIsAccountedForAndNoAnsweredAcknowledgementIsUndone() {
         long deliveries = LongStream.range(FIRST, FIRST + SEEDS)
-                .map(seed -> run(seed, GroupMutant.NONE).deliveries)
+                .map(seed -> run(seed, false).deliveries)
                 .sum();
         System.out.println("groups, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + deliveries + " deliveries");
         assertTrue(SEEDS == 1 || deliveries > 10L * SEEDS);
@@ -71,7 +65,7 @@ class GroupSimulationTest {
     @Test
     void keysStayInOrder() {
         long deliveries = LongStream.range(FIRST, FIRST + SEEDS)
-                .map(seed -> run(seed, GroupMutant.NONE, true).deliveries)
+                .map(seed -> run(seed, true).deliveries)
                 .sum();
         System.out.println("keys, seeds " + FIRST + " to " + (FIRST + SEEDS - 1) + ": " + deliveries + " deliveries");
         assertTrue(SEEDS == 1 || deliveries > 5L * SEEDS);
@@ -81,7 +75,7 @@ class GroupSimulationTest {
     void noJobComesEarlyAndEachComes() {
         int seeds = Seed.count(200);
         long wakes = LongStream.range(FIRST, FIRST + seeds)
-                .map(seed -> run(seed, new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, true)).dueWatch.wakes)
+                .map(seed -> run(seed, new GroupSimulation(seed, seed % 2 == 1, true)).dueWatch.wakes)
                 .sum();
         System.out.println(
                 "waiting jobs, seeds " + FIRST + " to " + (FIRST + seeds - 1) + ": " + wakes + " checked wakes");
@@ -94,8 +88,7 @@ class GroupSimulationTest {
         long takesInPauses = 0;
         long discarded = 0;
         for (long seed = FIRST; seed < FIRST + seeds; seed++) {
-            GroupSimulation one = run(
-                    seed, new GroupSimulation(seed, GroupMutant.NONE, seed % 2 == 1, seed % 4 > 0).withOperator(seed));
+            GroupSimulation one = run(seed, new GroupSimulation(seed, seed % 2 == 1, seed % 4 > 0).withOperator(seed));
             takesInPauses += one.takesInPauses;
             discarded += one.discarded;
         }
@@ -106,27 +99,11 @@ class GroupSimulationTest {
     /** In this seed, a retried dead letter waits for a postponed event, and fills {@code max_pending}. */
     @Test
     void aRetriedEventDoesNotBlockInSilence() {
-        assertDoesNotThrow(() -> run(1_101, new GroupSimulation(1_101, GroupMutant.NONE, true, true)));
+        assertDoesNotThrow(() -> run(1_101, new GroupSimulation(1_101, true, true)));
     }
 
     @Test
     void aSeedGivesTheSameTrace() {
-        assertEquals(run(7, GroupMutant.NONE).trace, run(7, GroupMutant.NONE).trace);
-    }
-
-    @ParameterizedTest
-    @EnumSource(value = GroupMutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void aBugIsFound(GroupMutant mutant) {
-        for (long seed = 0; seed < 2_000; seed++) {
-            try {
-                run(seed, mutant);
-            } catch (AssertionError caught) {
-                if (caught.getMessage().contains(mutant.symptom)) {
-                    System.out.println(mutant + " is caught with seed " + seed);
-                    return;
-                }
-            }
-        }
-        throw new AssertionError(mutant + " went through");
+        assertEquals(run(7, false).trace, run(7, false).trace);
     }
 }

@@ -25,7 +25,7 @@ abstract class OneGroup {
     long tickets;
 
     GroupProcess newProcess() {
-        return new GroupProcess(world, journal, new Random(1), GroupMutant.NONE);
+        return new GroupProcess(world, journal, new Random(1));
     }
 
     void restart() {

@@ -18,7 +18,6 @@ public final class FakeAcknowledged implements LastAcknowledged {
     private Position reached = Position.ZERO;
     private boolean known = true;
     private boolean exact = true;
-    private boolean forgetful;
 
     public void doubtAll() {
         written.replaceAll((stripe, last) -> new Entry(last.entry, last.ordinal, false));
@@ -30,10 +29,6 @@ public final class FakeAcknowledged implements LastAcknowledged {
 
     public void force() {
         forced = new HashMap<>(written);
-    }
-
-    void forgetAll() {
-        forgetful = true;
     }
 
     /** The next process begins. */
@@ -94,8 +89,7 @@ public final class FakeAcknowledged implements LastAcknowledged {
 
             @Override
             public void acknowledged(Position entry, long ordinal) {
-                written.put(
-                        stripe, forgetful ? new Entry(Position.ZERO, 0, true) : new Entry(entry, ordinal, isCertain()));
+                written.put(stripe, new Entry(entry, ordinal, isCertain()));
             }
 
             @Override

@@ -32,7 +32,6 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.shard.HandOver;
 import dev.tidemark.shard.recovery.Evidence;
 import dev.tidemark.shard.recovery.RecoveredState;
-import dev.tidemark.shard.recovery.RecoveryMutant;
 import dev.tidemark.shard.storage.LastFold;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.LiveStream;
@@ -44,7 +43,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One keeper with one stream over a fake live log and archive: everything happens within the call that causes it. */
@@ -79,10 +77,7 @@ public final class KeeperWorld implements FoldCallbacks {
     /** The run of Redis that this process has found at its start. */
     private String redisAtStart = "";
 
-    private RecoveryMutant recovery = RecoveryMutant.NONE;
-    private UnaryOperator<HandOver.Ports> handOverPorts = UnaryOperator.identity();
     private boolean alone;
-    private boolean clockIsBelieved;
     private @Nullable Promise<Void> heldReservation;
     private int sent;
 
@@ -103,7 +98,7 @@ public final class KeeperWorld implements FoldCallbacks {
     private void recover() {
         newestArchived = archive.forcedIds().stream().reduce(newestArchived, Position::max);
         redisAtStart = "run " + redisRuns;
-        recovered = recovery.recover(new Evidence(
+        recovered = RecoveredState.of(new Evidence(
                 reserved,
                 acknowledged.evidence(),
                 newestArchived,
@@ -137,7 +132,7 @@ public final class KeeperWorld implements FoldCallbacks {
     }
 
     private void boot(boolean streamIsNew) {
-        checked = clockIsBelieved ? clock : new CheckedClock(clock);
+        checked = new CheckedClock(clock);
         recover();
         ArchivedState archived = new ArchivedState() {
             @Override
@@ -210,7 +205,7 @@ public final class KeeperWorld implements FoldCallbacks {
      * @param meanwhile what happens while the hand-over waits
      */
     public void handOver(Runnable meanwhile) {
-        succeeded(new HandOver(handOverPorts.apply(new KeeperHandOver(this, meanwhile))).release());
+        succeeded(new HandOver(new KeeperHandOver(this, meanwhile)).release());
         keeper.loop.stop();
         reserved = new Evidence.Reserved(reserved.last(), reserved.highestMs(), true);
         acknowledged.beginAnew();
@@ -220,16 +215,6 @@ public final class KeeperWorld implements FoldCallbacks {
     /** True if this process believes that the last one stopped in order. */
     public boolean startedClean() {
         return recovered.clean();
-    }
-
-    /** Builds a bug into the next starts. */
-    public void recoverWith(RecoveryMutant mutant) {
-        recovery = mutant;
-    }
-
-    /** Builds a bug into the next hand-overs. */
-    public void handOverWith(UnaryOperator<HandOver.Ports> mutant) {
-        handOverPorts = mutant;
     }
 
     /** Asked at the next starts. */
@@ -246,13 +231,6 @@ public final class KeeperWorld implements FoldCallbacks {
     /** Redis was restarted, and doesn't sync always. */
     public void redisRestarted() {
         redisRuns++;
-    }
-
-    /** A server that doubts nothing: for tests that prove that they would find it. */
-    public void believeTheClock() {
-        clockIsBelieved = true;
-        stopAndRestart();
-        open();
     }
 
     /** From now on the reservation of ids isn't written. */
@@ -297,11 +275,6 @@ public final class KeeperWorld implements FoldCallbacks {
     /** Another stream of the process stores something while the clock is ahead by {@code aheadMs}. */
     public void othersAppend(long aheadMs) {
         reservation.used(checked.wallMs() + aheadMs);
-    }
-
-    /** From now on no acknowledgement is written down. */
-    public void forgetAcknowledgements() {
-        acknowledged.forgetAll();
     }
 
     /** @param meanwhile what happens while the process is dead */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides which appends a {@link FakeLiveLog} packs, and stores them as Redis's scripts do. For tests on one thread. */
 public final class FakePacks {
-    /** Bugs that a test builds in, to see that they are found. */
+    /** Bugs of Redis's Lua scripts. No simulation runs those, so a test builds a bug in here instead of using a patch. */
     public enum Bug {
         /** A pack stands under the id of its first event, and so needs no guard entry. */
         UNDER_FIRST_ID,

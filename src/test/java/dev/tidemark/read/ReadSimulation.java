@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,19 +56,19 @@ final class ReadSimulation {
 
     private record Subscribed(Recorder recorder, StreamSubscription subscription) {}
 
-    ReadSimulation(long seed, int faults, Function<World, StreamSource> source) {
+    ReadSimulation(long seed, int faults) {
         random = Seeds.random(seed);
         this.faults = faults;
         packs = seed % 3 > 0;
-        this.source = source.apply(world);
+        source = world.source();
         pace = new ReadLimits(
                 1 + random.nextInt(20), 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(2), 100);
         feeds = new StreamFeeds(world, pace);
     }
 
     /** Adds readers with filters. */
-    void search(SimulatedSearches.Mutant mutant) {
-        searches = new SimulatedSearches(world, random, mutant, faults == 2);
+    void search() {
+        searches = new SimulatedSearches(world, random, faults == 2);
     }
 
     void run(int steps) {

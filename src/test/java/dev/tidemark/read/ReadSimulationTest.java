@@ -1,21 +1,13 @@
 package dev.tidemark.read;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.tidemark.event.id.Position;
-import dev.tidemark.read.merge.StreamSource;
 import dev.tidemark.support.Seed;
 import dev.tidemark.support.build.Slow;
-import java.util.function.Function;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Reads while everything else goes on, in random interleavings. A failure names its seed: {@code run(level, seed, ...)} repeats it. */
+/** Reads while everything else goes on, in random interleavings. A failure names its seed: {@code run(level, seed)} repeats it. */
 @Slow
 class ReadSimulationTest {
     private static final int SEEDS =
@@ -23,8 +15,8 @@ class ReadSimulationTest {
     private static final int STEPS = 400;
 
     @CanIgnoreReturnValue
-    private static int run(int level, long seed, Function<World, StreamSource> source) {
-        ReadSimulation simulation = new ReadSimulation(seed, level, source);
+    private static int run(int level, long seed) {
+        ReadSimulation simulation = new ReadSimulation(seed, level);
         try {
             simulation.run(STEPS);
         } catch (AssertionError | RuntimeException e) {
@@ -36,7 +28,7 @@ class ReadSimulationTest {
     private static void runAll(int level) {
         int answers = 0;
         for (long seed : Seed.range(SEEDS).toArray()) {
-            answers += run(level, seed, World::source);
+            answers += run(level, seed);
         }
         System.out.println("fault level " + level + ", " + SEEDS + " seeds: " + answers + " answers");
         assertTrue(answers > SEEDS);
@@ -55,7 +47,7 @@ class ReadSimulationTest {
     /** In this seed, retention removes events while a subscriber from the earliest event is paused in its first page. */
     @Test
     void whatExpiresAfterTheHelloIsAnnounced() {
-        assertTrue(run(1, 27_010_100_095L, World::source) > 0);
+        assertTrue(run(1, 27_010_100_095L) > 0);
     }
 
     @Test
@@ -63,22 +55,9 @@ class ReadSimulationTest {
         runAll(2);
     }
 
-    @Test
-    void aMergeReadThatDoesNotReadWAgainIsCaught() {
-        for (long seed = 0; seed < SEEDS; seed++) {
-            try {
-                run(0, seed, ReadSimulationTest::withoutTheRule);
-            } catch (AssertionError e) {
-                System.out.println("the mutant is caught with seed " + seed);
-                return;
-            }
-        }
-        fail("a merge-read without the rule went through " + SEEDS + " seeds");
-    }
-
-    private static int search(long seed, SimulatedSearches.Mutant mutant) {
-        ReadSimulation simulation = new ReadSimulation(seed, (int) (seed / 3 % 3), World::source);
-        simulation.search(mutant);
+    private static int search(long seed) {
+        ReadSimulation simulation = new ReadSimulation(seed, (int) (seed / 3 % 3));
+        simulation.search();
         try {
             simulation.run(STEPS);
         } catch (AssertionError | RuntimeException e) {
@@ -89,27 +68,8 @@ class ReadSimulationTest {
 
     @Test
     void aReadWithAFilterEqualsTheWholeReadWithTheFilterApplied() {
-        long answers = Seed.range(SEEDS)
-                .map(seed -> search(seed, SimulatedSearches.Mutant.NONE))
-                .sum();
+        long answers = Seed.range(SEEDS).map(seed -> search(seed)).sum();
         System.out.println("with filters, " + SEEDS + " seeds: " + answers + " answers");
         assertTrue(answers > SEEDS);
-    }
-
-    @ParameterizedTest
-    @EnumSource(value = SimulatedSearches.Mutant.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
-    void aSearchThatHidesEventsIsCaught(SimulatedSearches.Mutant mutant) {
-        AssertionError caught = assertThrows(
-                AssertionError.class, () -> LongStream.range(0, SEEDS).forEach(seed -> search(seed, mutant)));
-        System.out.println(mutant + " is caught with " + caught.getMessage().split(":", 2)[0]);
-    }
-
-    private static StreamSource withoutTheRule(World world) {
-        return new StreamSource(world, world.archive, world.liveLog, world, world) {
-            @Override
-            protected Position watermarkAgain(Position before) {
-                return before;
-            }
-        };
     }
 }

@@ -22,27 +22,18 @@ import java.util.function.Predicate;
  * on with a new request from each cursor that it was given.
  */
 final class SimulatedSearches {
-    /** Mistakes in the pages of a search. */
-    enum Mutant {
-        NONE,
-        AN_EMPTY_PAGE_ENDS_THE_READ,
-        AN_EMPTY_PAGE_DROPS_ITS_GAPS,
-        THE_CURSOR_JUMPS_TO_THE_END
-    }
 
     private final World world;
     private final Random random;
-    private final Mutant mutant;
     private final boolean mayFail;
     private final Reads reads;
     private final SieveCache sieves = new SieveCache();
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final List<Runnable> checks = new ArrayList<>();
 
-    SimulatedSearches(World world, Random random, Mutant mutant, boolean mayFail) {
+    SimulatedSearches(World world, Random random, boolean mayFail) {
         this.world = world;
         this.random = random;
-        this.mutant = mutant;
         this.mayFail = mayFail;
         reads = world.reads();
     }
@@ -143,7 +134,7 @@ final class SimulatedSearches {
                 if (failed(next)) {
                     return;
                 }
-                ReadPage page = mutated(next.result());
+                ReadPage page = next.result();
                 if (descending && !page.complete()) {
                     // Such a page may begin below a part that is away, and says so.
                     complete = false;
@@ -166,19 +157,6 @@ final class SimulatedSearches {
                     world.post(() -> next(scan, left - ids.size()));
                 }
             });
-        }
-
-        private ReadPage mutated(ReadPage page) {
-            Cursor end = new Cursor(world.id.generation(), newest());
-            return switch (page.events().isEmpty() ? mutant : Mutant.NONE) {
-                case NONE -> page;
-                case AN_EMPTY_PAGE_ENDS_THE_READ ->
-                    new ReadPage(List.of(), page.gaps(), page.cursor(), true, true, true);
-                case AN_EMPTY_PAGE_DROPS_ITS_GAPS ->
-                    new ReadPage(List.of(), List.of(), page.cursor(), page.end(), page.bounded(), true);
-                case THE_CURSOR_JUMPS_TO_THE_END ->
-                    descending ? page : new ReadPage(List.of(), page.gaps(), end, true, page.bounded(), true);
-            };
         }
 
         private void check(boolean bounded) {

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,7 +53,7 @@ final class RelaySimulation implements Witness.Truth {
     /** Futures and subscriptions swallow what is thrown in them. */
     private @Nullable AssertionError failure;
 
-    RelaySimulation(long seed, Kind kind, UnaryOperator<Upstream> mutation) {
+    RelaySimulation(long seed, Kind kind) {
         this.kind = kind;
         random = Seeds.random(seed);
         striped = switch (kind) {
@@ -66,7 +65,7 @@ final class RelaySimulation implements Witness.Truth {
         ReadLimits pace = new ReadLimits(20, 4_000, 1 + random.nextInt(10), 2_000, 5, 1 + random.nextInt(3), 100);
         long ringBytes = 1L << (8 + random.nextInt(10));
         Relays.Options options = new Relays.Options(ringBytes, ringBytes, 1, 1 + random.nextInt(3), pace);
-        node = new SimulatedNode(world, random, options, mutation);
+        node = new SimulatedNode(world, random, options);
         node.faultsEvery = random.nextBoolean() ? 0 : 30;
     }
 

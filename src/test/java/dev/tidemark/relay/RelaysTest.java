@@ -32,8 +32,7 @@ class RelaysTest {
     private final SimulatedNode node = new SimulatedNode(
             world,
             new Random(1),
-            new Relays.Options(RING_BYTES, 4 << 20, 1, CALLS_MAX, new ReadLimits(100, 8_000, 20, 8_000, 50, 4, 100)),
-            upstream -> upstream);
+            new Relays.Options(RING_BYTES, 4 << 20, 1, CALLS_MAX, new ReadLimits(100, 8_000, 20, 8_000, 50, 4, 100)));
 
     private record Followed(Recorder recorder, Subscription subscription) {}
 

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /**
  * The relays of a node with two event loops, over the real reads of a {@link World}.
@@ -63,11 +62,11 @@ final class SimulatedNode implements Shards, Relays.Owners {
         }
     }
 
-    SimulatedNode(World world, Random random, Relays.Options options, UnaryOperator<Upstream> mutation) {
+    SimulatedNode(World world, Random random, Relays.Options options) {
         this.world = world;
         this.random = random;
         local = new LocalReads(world, world.reads(), () -> world);
-        Upstream upstream = mutation.apply(new ShardUpstream(this, () -> world));
+        Upstream upstream = new ShardUpstream(this, () -> world);
         relays = new Relays(
                 upstream, this, options, new AtomicLong(), ClientMemory.unlimited(), () -> loops.get(loop), world);
     }

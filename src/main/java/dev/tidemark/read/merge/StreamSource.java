@@ -66,7 +66,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Failures of the archive come as {@link Problem}, and those of the live log as {@link LiveLogException}. So an
  * unreachable source never looks like an empty one.
  */
-public class StreamSource {
+public final class StreamSource {
     private static final ClientMemory UNLIMITED = ClientMemory.unlimited();
 
     private final LiveStream stream;
@@ -274,12 +274,11 @@ public class StreamSource {
 
     /**
      * Reads W again after a page of the live log. If a fold has passed the page's start meanwhile, a trim may have
-     * removed some of its events, and the caller must read them from the archive. A simulation overrides this method to
-     * show that events go missing without that check.
+     * removed some of its events, and the caller must read them from the archive.
      *
      * @param before W when the page was requested; the result is never below it
      */
-    protected Position watermarkAgain(Position before) {
+    Position watermarkAgain(Position before) {
         return Position.max(before, archive.readableThrough());
     }
 

@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -36,7 +35,6 @@ final class FollowSimulation implements Simulation {
 
     private final Path parent;
     private final Random random;
-    private final UnaryOperator<FollowState.SavedRequest> restart;
     private final List<String> trace = new ArrayList<>();
     private final List<String> stored = new ArrayList<>();
     private final Set<String> requests = new HashSet<>();
@@ -54,11 +52,9 @@ final class FollowSimulation implements Simulation {
     private long nowNs;
     private boolean calm = true;
 
-    /** @param restart changes what a new process finds in the state file; for mutants */
-    FollowSimulation(Path parent, long seed, UnaryOperator<FollowState.SavedRequest> restart) {
+    FollowSimulation(Path parent, long seed) {
         this.parent = parent;
         this.random = new Random(new Random(seed).nextLong());
-        this.restart = restart;
     }
 
     @Override
@@ -172,7 +168,7 @@ final class FollowSimulation implements Simulation {
                 return listing;
             }
         };
-        FollowState.SavedRequest last = state.read() == null ? null : restart.apply(state.read());
+        FollowState.SavedRequest last = state.read();
         follower = new Follower("logs", state, last, folder, this::told);
         List<byte[]> inDoubt = follower.inDoubt();
         if (!inDoubt.isEmpty()) {

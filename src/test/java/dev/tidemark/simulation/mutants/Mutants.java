@@ -60,9 +60,10 @@ class Mutants {
         Files.writeString(REPORT, "%s: %s%n".formatted(name, String.join(" | ", symptoms)), StandardOpenOption.APPEND);
     }
 
-    /** Returns the symptom of the first case that fails. */
+    /** Returns the symptom of the first case that fails with the catcher's words. */
     private static String caught(String name, Patch.Catcher catcher, Build mutant) {
         Method test = catcher.test();
+        Throwable other = null;
         boolean hasMore = true;
         for (int index = 0; hasMore; index++) {
             var cases = mutant.run(select(test, index));
@@ -71,16 +72,18 @@ class Mutants {
                 if (one.getValue().getStatus() == Status.FAILED) {
                     Throwable failure = one.getValue().getThrowable().orElseThrow();
                     String symptom = symptom(name, failure);
-                    if (!says(failure, catcher.words())) {
-                        fail(name + ": the failure of " + test.getName() + " lacks '" + catcher.words() + "'", failure);
+                    if (says(failure, catcher.words())) {
+                        runControl(name, one.getKey().getUniqueIdObject());
+                        return symptom;
                     }
-                    runControl(name, one.getKey().getUniqueIdObject());
-                    return symptom;
+                    other = failure;
                 }
             }
             hasMore = !cases.isEmpty() && !test.isAnnotationPresent(Test.class);
         }
-        return fail(name + " isn't caught by " + test.getName());
+        return fail(
+                name + " isn't caught by " + test.getName() + (other == null ? "" : " with '" + catcher.words() + "'"),
+                other);
     }
 
     /** Whether the message of the failure, or of one of its causes, contains the words. */
