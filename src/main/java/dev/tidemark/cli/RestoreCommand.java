@@ -135,6 +135,10 @@ final class RestoreCommand implements Callable<Integer> {
             damagedStreams.add(name.owner());
         }
         stream.damage().forEach(terminal::note);
+        if (name.isShared() && !stream.damage().isEmpty()) {
+            terminal.note(
+                    "young streams may be missing, or as they were earlier: repeat their last erasures and deletions");
+        }
         String last = stream.stream().generation().idText(stream.last());
         terminal.print(name + ": " + stream.events() + (name.isHidden() ? " records" : " events")
                 + (stream.last().equals(Position.ZERO) ? "" : ", up to " + last)

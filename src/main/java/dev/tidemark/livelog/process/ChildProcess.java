@@ -300,6 +300,11 @@ final class ChildProcess {
         String what = hasEnded(process.toHandle()) ? "ended" : "doesn't answer on " + socket;
         process.destroyForcibly();
         String end = logEnd(log, logStart);
+        // Redis doesn't name its manifest, nor the folder of its files.
+        if (end.contains("AOF")) {
+            what += " while it read " + directory.resolve("appendonlydir/appendonly.aof.manifest")
+                    + " and the files that are listed there";
+        }
         throw end.contains("Can't handle RDB format version")
                 ? writtenByNewer(binary)
                 : new IOException("the child Redis (" + binary.executable() + ", " + binary.version() + ") " + what

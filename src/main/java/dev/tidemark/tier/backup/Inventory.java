@@ -13,11 +13,14 @@ import dev.tidemark.tier.ParallelRequests;
 import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.TierListing;
 import dev.tidemark.tier.backup.Restore.BackedUpStream;
+import dev.tidemark.tier.segment.Segment;
 import dev.tidemark.tier.segment.SegmentChain;
 import dev.tidemark.tier.segment.SegmentChain.Part;
+import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -253,12 +256,52 @@ final class Inventory {
         }
         SegmentChain segments = all.afterPruning(begin);
         findMissing(folder, record.id(), segments, all.through());
+        if (record.id().name().isShared() && !listing.sameLiveLog()) {
+            segments = withReplaced(segments, folder.parts);
+        }
         return new BackedUpStream(
                 record,
                 segments,
                 new Position(Math.max(0, segments.through().ms() - neededMs), 0),
                 Position.max(all.through(), Position.max(folder.listed.through(), folder.listed.end())),
                 List.copyOf(folder.findings));
+    }
+
+    /**
+     * If the last segment is damaged, puts the longest intact one that it has replaced before it. The shared queue's
+     * entries hold the erasures and deletions of young streams, so each lost entry may undo one.
+     */
+    private SegmentChain withReplaced(SegmentChain segments, List<Part> stored) throws IOException {
+        if (segments.isEmpty()) {
+            return segments;
+        }
+        StreamObjects.Range last = segments.last().range();
+        List<Part> replaced = stored.stream()
+                .filter(part -> part.range().epoch() == last.epoch()
+                        && part.range().after().equals(last.after())
+                        && part.range().through().isBefore(last.through()))
+                .sorted(Comparator.comparing((Part part) -> part.range().through())
+                        .reversed())
+                .toList();
+        if (!replaced.isEmpty() && isDamaged(segments.last())) {
+            for (Part part : replaced) {
+                if (!isDamaged(part)) {
+                    List<Part> parts = new ArrayList<>(segments.parts());
+                    parts.add(parts.size() - 1, part);
+                    return new SegmentChain(parts, segments.skipped());
+                }
+            }
+        }
+        return segments;
+    }
+
+    private boolean isDamaged(Part segment) throws IOException {
+        try {
+            Segment.open(store, segment.object()).each(0, excerpts -> {});
+            return false;
+        } catch (SegmentCodec.Damaged e) {
+            return true;
+        }
     }
 
     private static void findMissing(Folder folder, StreamId id, SegmentChain segments, Position through) {

@@ -124,6 +124,9 @@ public final class Restore {
 
     private final List<String> leftOut = new ArrayList<>();
 
+    /** Messages about the shared queue, if it lacks whole segments or its end. */
+    private volatile List<String> missingInQueue = List.of();
+
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
     /** The data directory whose archives get long files, which hold several days; null for one file a day. */
@@ -212,9 +215,14 @@ public final class Restore {
      * stream's name, instead of taking it for unused.
      *
      * @param isOfShard true if the store may have late uploads of deleted streams
-     * @throws IOException if the shared queue was left out, because the names of its streams are unknown
+     * @throws IOException if the shared queue was left out, because the names of its streams are unknown. Also if a
+     *     single server's queue lacks a segment or its end
      */
     public void reserveUnusable(Path root, boolean isOfShard) throws IOException {
+        if (!isOfShard && !missingInQueue.isEmpty()) {
+            throw new IOException("young streams may be missing: " + String.join("; ", missingInQueue)
+                    + ". Put that file back, or get the other streams with 'tidemark restore'");
+        }
         for (Inventory.Unusable unusable : contents.unusable()) {
             if (isOfShard && !unusable.wasThere()) {
                 continue;
@@ -469,6 +477,11 @@ public final class Restore {
                             ends.put(
                                     restored.stream(),
                                     archives.stream(stream.record()).count());
+                        }
+                        if (restored.stream().name().isShared()
+                                && (withoutEnd.contains(restored.stream())
+                                        || !stream.segments().holes().isEmpty())) {
+                            missingInQueue = restored.after(stream.findings()).damage();
                         }
                         done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
                         taken.accept(0);
