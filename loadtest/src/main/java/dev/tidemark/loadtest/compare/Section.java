@@ -56,7 +56,8 @@ record Section(String template) {
 
     /** Empty for the head's first machine. The head gives each further one a name, as {@code *NAME*: MACHINE}. */
     private static String elsewhere(String head, String machine) {
-        Matcher named = Pattern.compile("\\*([^*]+)\\*: " + Pattern.quote(machine)).matcher(head);
+        Matcher named =
+                Pattern.compile("\\*([^*]+)\\*: " + Pattern.quote(machine)).matcher(head);
         if (named.find()) {
             return " on " + named.group(1);
         }
