@@ -115,7 +115,7 @@ class ZonesIT {
         if (response.status() == 201) {
             acknowledged
                     .computeIfAbsent(stream, none -> ConcurrentHashMap.newKeySet())
-                    .add(response.json().getString("id"));
+                    .add(response.json().getString("last"));
         } else {
             assertEquals(503, response.status(), response::text);
         }
