@@ -43,6 +43,8 @@ public final class FakePrefix implements LiveLog {
         /** True for a Redis that forbids {@code INFO}, and so doesn't report its run. */
         public boolean hidesRun;
 
+        /** True for a Redis that forbids {@code ROLE}, and so doesn't report its replicas. */
+        public boolean hidesReplicas;
         /** True while the writes of ends never arrive, although other commands do. */
         public boolean losesEnds;
 
@@ -171,7 +173,7 @@ public final class FakePrefix implements LiveLog {
 
         @Override
         public int replicas() {
-            return server.replicas;
+            return reported.hidesReplicas ? -1 : server.replicas;
         }
 
         @Override

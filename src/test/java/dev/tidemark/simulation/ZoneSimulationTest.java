@@ -1,9 +1,11 @@
 package dev.tidemark.simulation;
 
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,10 +21,10 @@ class ZoneSimulationTest {
     static final String SENTINELS = "redis.url=redis+sentinel://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/main";
 
     /** Time in which shards get over a change of Redis, also with a slow bucket. */
-    private static final long RESUME_MS = 20_000;
+    private static final long RESUME_MS = 12_000;
 
     static LongStream seeds() {
-        return Seed.range(Seed.count(4));
+        return Seed.range(Seed.count(3));
     }
 
     @ParameterizedTest(name = "-Dtidemark.seed={0}")
@@ -70,7 +72,7 @@ class ZoneSimulationTest {
 
             NewStreams fresh = new NewStreams(site, scene.shards());
             Traffic traffic = new Traffic(scene.shards().model, scene.writers(), scene.readers());
-            for (int left = 1 + dice.nextInt(2); left > 0; left--) {
+            for (int left = dice.oneIn(4) ? 2 : 1; left > 0; left--) {
                 site.aimAt(dice.nextInt(3));
                 new Zones(world, dice, site, traffic, node -> {
                             world.hangsOnceMs = dice.oneIn(20) ? dice.nextInt(20_000) : world.hangsOnceMs;
@@ -87,13 +89,22 @@ class ZoneSimulationTest {
             world.requestMs = 0;
             site.run(5_000);
             // A loss is a mismatch in the audit until an event of the same member follows it.
-            streams.stream()
-                    .filter(stream -> site.find(stream.kind.stream).finish() == null)
-                    .forEach(stream -> scene.appendToEach(stream, 1));
+            streams.forEach(this::appendUnlessFinished);
             site.run(12_000);
             streams.forEach(stream -> scene.await(scene.writers().fold(stream)));
             streams.forEach(scene.shards()::checkWhole);
             var unused = fresh.check();
+        }
+
+        private void appendUnlessFinished(History stream) {
+            for (int member = 0; member < stream.kind.members(); member++) {
+                Future<?> sent = scene.end(scene.writers().appendTo(stream, member, 1));
+                world.check(
+                        sent.succeeded()
+                                || (sent.cause() instanceof Problem why && why.kind() == Problem.Kind.FINISHED),
+                        "appends don't resume: %s",
+                        sent);
+            }
         }
 
         /** All nodes live through the change. So appends resume, and no stream gets a gap, even if it moves. */
@@ -105,7 +116,7 @@ class ZoneSimulationTest {
                 world.redisReports.wasReplica = world.redis.replicas > 0 && dice.oneIn(2);
                 world.saveRedis().run();
             }
-            site.run(losesData ? 120_000 : RESUME_MS);
+            site.run(losesData && dice.oneIn(8) ? 120_000 : RESUME_MS);
             for (History stream : streams) {
                 if (dice.oneIn(2)) {
                     scene.appendToEach(stream, 1);

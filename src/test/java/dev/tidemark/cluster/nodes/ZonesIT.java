@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -44,6 +45,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -298,26 +301,33 @@ class ZonesIT {
         bucket.delay = Duration.ofMillis(600);
 
         redis.restart(false);
-        streams.forEach(this::awaitAppend);
+        atOnce(streams, this::awaitAppend);
 
         int primary = redis.primary();
         for (int lost = 1; lost < ZonedRedis.ZONES; lost++) {
             redis.server((primary + lost) % ZonedRedis.ZONES).kill();
-            streams.forEach(this::awaitAppend);
+            atOnce(streams, this::awaitAppend);
             // Each shard needs several copies meanwhile.
-            long refused = IntStream.range(0, 10)
-                    .mapToLong(round -> {
-                        Waiting.ms(1_000);
-                        return streams.stream()
-                                .filter(stream -> !append(cluster.api(), stream))
-                                .count();
-                    })
-                    .sum();
+            AtomicInteger refused = new AtomicInteger();
+            atOnce(streams, stream -> {
+                for (int round = 0; round < 10; round++) {
+                    Waiting.ms(1_000);
+                    refused.addAndGet(append(cluster.api(), stream) ? 0 : 1);
+                }
+                awaitAppend(stream);
+            });
             System.out.println("without " + lost + " replicas, " + refused + " of 120 appends got 503");
-            streams.forEach(this::awaitAppend);
         }
         bucket.delay = Duration.ZERO;
         assertWhole();
+    }
+
+    private static void atOnce(List<String> streams, Consumer<String> client) {
+        streams.stream()
+                .map(stream ->
+                        CompletableFuture.runAsync(() -> client.accept(stream), task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     // ---- no false gaps
