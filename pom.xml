@@ -803,7 +803,7 @@
                   <mainClass>dev.tidemark.cli.Main</mainClass>
                   <manifestEntries>
                     <Multi-Release>true</Multi-Release>
-                    <Add-Opens>java.base/java.lang.reflect</Add-Opens>
+                    <Add-Opens>java.base/java.lang.reflect java.base/sun.nio.ch</Add-Opens>
                     <Add-Exports>java.base/jdk.internal.ref java.base/sun.nio.ch</Add-Exports>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                     <Implementation-Version>${project.version}</Implementation-Version>

@@ -18,7 +18,10 @@ export interface TidemarkEvent<T = any> {
   /** The last event of a finished stream, with `data.reason`. Only `tail` gives it. */
   finish?: true;
   data: T;
-  /** The exact text of the payload, also if that is no JSON; bytes of text that aren't UTF-8 become U+FFFD. `JSON.parse` rounds numbers above 2^53. */
+  /**
+   * The text of the payload with all digits, also if that is no JSON; `JSON.parse` rounds numbers above 2^53. Bytes of text that aren't UTF-8
+   * become U+FFFD. `read` and `consume` keep the line breaks within JSON, while `tail` and `follow` may have spaces instead.
+   */
   raw?: string;
   text?: string;
   base64?: string;
@@ -62,7 +65,7 @@ export type Token = string | (() => string | Promise<string>);
 
 /** In all options, null counts as absent. */
 export interface ServerOptions {
-  /** Address of the server. By default the one that the script came from. */
+  /** Address of the server, in a page also a path such as `/tm`. Only the script that a server has served needs none. */
   url?: string;
   token?: Token | null;
   /**
@@ -82,6 +85,8 @@ export interface ReadOptions extends ServerOptions {
 export interface TailOptions extends ReadOptions {
   /** Get the newest events before this cursor, such as the `next` of a tail. The search then goes on to the stream's start if it must. */
   before?: string;
+  /** Retries for this long. By default, only a request that gets no response from the server is repeated, once. */
+  deadlineMs?: number;
   /** Stops the request, and with it the server's search. */
   signal?: AbortSignal;
 }

@@ -977,3 +977,123 @@ export async function aTokenThatIsTooLargeIsNamed({ follow, followMany }, stream
     same((await follower.reaches('ended')).detail.includes('http.header_bytes'), true);
   }
 }
+
+export async function smallBinaryEventsShareRequests({ append, bytesOf, tail }, stream, { direct }) {
+  const options = { ...direct, useFetch: true, contentType: 'Application/X-Protobuf; messageType=shop.Paid' };
+  const values = numbers(300).map(n => new Uint8Array(n % 3).fill(n));
+  let requests = 0;
+  const counting = (fetch, ...what) => ++requests && fetch(...what);
+  const answers = await replacing(globalThis, 'fetch', counting, () => Promise.all(values.map(value => append(stream, value, options))));
+  same(requests, 2);
+  await append(stream, new Uint8Array([1]), options);
+  await append(stream, new Blob([]), options);
+  const { events } = await tail(stream, 400, direct);
+  same(events.map(event => [...bytesOf(event)]), [...values.map(value => [...value]), [1], []]);
+  same(events.slice(0, 300).map(event => event.id), answers.map(answer => answer.last));
+  same(new Set(events.map(event => event.content_type)).size, 1);
+
+  const split = `${stream}-split`;
+  const others = [['1\n2', 'application/x-ndjson'], ['3\n4', 'application/jsonl'], ['\ufeffa', 'text/plain'], ['5', 'application/json'], ['b', 'a/b']];
+  await Promise.all([...others, ...others].map(([text, contentType]) => append(split, text, { ...direct, contentType })));
+  same((await tail(split, 20, direct)).events.map(event => event.raw ?? event.base64).join(), '1,2,3,4,a,5,Yg==,1,2,3,4,a,5,Yg==');
+}
+
+export async function aTailIsRepeatedOnceUnlessItHasADeadline({ append, tail }, stream, { direct }) {
+  await append(stream, 1, direct);
+  const tailAfter = async (failures, options) => {
+    let tries = 0;
+    const failing = (fetch, ...what) => (++tries > failures ? fetch(...what) : Promise.reject(new TypeError('broken')));
+    const outcome = await replacing(globalThis, 'fetch', failing, () => tail(stream, 1, { ...direct, ...options }).catch(failure => failure));
+    return [outcome.events?.length ?? outcome.message, tries];
+  };
+  same([await tailAfter(1), await tailAfter(2), await tailAfter(1, { deadlineMs: 0 }), await tailAfter(3, { deadlineMs: 60_000 })],
+    [[1, 2], ['broken', 2], ['broken', 1], [1, 4]]);
+}
+
+export async function sharedFollowersOutlastAProxyWithoutItsRoute({ append, followMany }, stream, { direct }) {
+  await append(stream, 0, direct);
+  const got = [];
+  const both = signal();
+  const many = followMany({ ...direct, transport: 'sse', after: 'earliest' });
+  await watch(many.add, stream, event => got.push(event.data) === 2 && both.fire()).reaches('live');
+  let refusals = 0;
+  const over = signal();
+  const lacking = () => {
+    if (++refusals === 6) over.fire();
+    return Promise.resolve(new Response('404 page not found', { status: 404 }));
+  };
+  await replacing(globalThis, 'fetch', lacking, async () => {
+    await many.renewToken('any');
+    await over;
+  });
+  await append(stream, 1, direct);
+  await both;
+  many.close();
+  same(got, [0, 1]);
+}
+
+/** Runs `work` with WebSockets that lead nowhere while `blocked.now` holds. It gets the set of those that are open. */
+async function withSockets(blocked, work) {
+  const Real = WebSocket;
+  const open = new Set();
+  globalThis.WebSocket = class extends Real {
+    constructor(address, protocols) {
+      super(blocked.now ? new URL('/nothing', address) : address, protocols);
+      this.addEventListener('open', () => open.add(this));
+    }
+
+    close() {
+      open.delete(this);
+      super.close();
+    }
+  };
+  await work(open).finally(() => { globalThis.WebSocket = Real; });
+}
+
+/** Follows a stream from its start. `nextLive()` resolves when the follower has caught up once more. */
+function watchLive(follow, stream, options) {
+  const got = [];
+  let live = signal();
+  const subscription = follow(stream, event => got.push(event.data), { ...options, after: 'earliest', onState: state => state === 'live' && live.fire() });
+  return { got, subscription, nextLive: () => live.then(() => { live = signal(); }) };
+}
+
+export async function aFollowerReturnsToAWebSocket({ append, follow }, stream, { direct }) {
+  await append(stream, 0, direct);
+  const blocked = { now: true };
+  await withSockets(blocked, async open => {
+    const follower = watchLive(follow, stream, { ...direct, token: 'returns' });
+    const staying = watchLive(follow, stream, { ...direct, transport: 'sse' });
+    await Promise.all([follower.nextLive(), staying.nextLive()]);
+    await append(stream, 1, direct);
+    same(open.size, 0);
+    blocked.now = false;
+    await follower.nextLive();
+    same([follower.got, open.size], [[0, 1], 1]);
+    [follower, staying].forEach(one => one.subscription.close());
+    same(open.size, 0);
+  });
+}
+
+export async function aFollowerReconnectsWhenThePageIsOnline({ append, follow }, stream, { direct }) {
+  await append(stream, 0, direct);
+  await withSockets({ now: false }, async open => {
+    const follower = watchLive(follow, stream, { ...direct, token: 'online' });
+    await follower.nextLive();
+    dispatchEvent(new Event('online'));
+    same(open.size, 0);
+    await follower.nextLive();
+    follower.subscription.close();
+    same(follower.got, [0]);
+  });
+}
+
+export async function aPathAsUrlIsThatOfThePage({ tail }, stream) {
+  let asked;
+  const noting = (_, address) => {
+    asked = `${address}`;
+    return Promise.resolve(new Response('{"type":"end"}'));
+  };
+  await replacing(globalThis, 'fetch', noting, () => tail(stream, 1, { url: '/tm' }));
+  same(asked, `${location.origin}/tm/v1/streams/${stream}/tail?n=1`);
+}

@@ -3,9 +3,22 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
+import { TIMES } from '../../main/resources/web/client/network.js';
 import * as client from '../../main/resources/web/tidemark.js';
 
 const useFetch = process.argv[2] === 'fetch' || undefined;
+const speedup = Number(process.env.DRIVER_SPEEDUP ?? 1);
+if (speedup > 1) {
+  for (const name of Object.keys(TIMES)) TIMES[name] /= speedup;
+  // Node.js keeps an idle connection for 4 s.
+  new Headers();
+  for (const key of [1, 2].map(version => Symbol.for(`undici.globalDispatcher.${version}`))) {
+    if (globalThis[key]?.constructor.name === 'Agent') globalThis[key] = new globalThis[key].constructor({ keepAliveTimeout: 4_000 / speedup });
+  }
+  // One driver follows by WebSocket, and the other by event stream.
+  if (!useFetch) delete globalThis.WebSocket;
+}
+const answerMs = TIMES.answer;
 const print = line => console.log(JSON.stringify(line));
 const onGap = () => print({ gap: true });
 
@@ -30,7 +43,7 @@ const commands = {
     await Promise.all(calls);
   },
 
-  async calls({ calls, callers, deadline_ms: deadlineMs = 60_000, buffer_bytes: maxQueuedBytes }, server) {
+  async calls({ calls, callers, one_try: oneTry, deadline_ms: deadlineMs = oneTry ? 0 : 60_000, buffer_bytes: maxQueuedBytes }, server) {
     const outcomes = [];
     for (const [stream, text] of calls) {
       const call = () => client.append(stream, [text], { ...server, deadlineMs, maxQueuedBytes })
@@ -51,8 +64,8 @@ const commands = {
     await client.finish(stream, 'done', server);
   },
 
-  async tail({ stream, n }, server) {
-    (await client.tail(stream, n, server)).events.filter(event => !event.finish).forEach(print);
+  async tail({ stream, n, deadline_ms: deadlineMs }, server) {
+    (await client.tail(stream, n, { ...server, deadlineMs })).events.filter(event => !event.finish).forEach(print);
   },
 
   async read({ stream, after }, server) {
@@ -114,8 +127,15 @@ const commands = {
 
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
+  TIMES.answer = command.one_try ? 180_000 : answerMs;
+  const server = { url: command.url, useFetch, token: () => readFile(command.token_file, 'utf8') };
   try {
-    print({ done: true, ...await commands[command.op](command, { url: command.url, useFetch, token: () => readFile(command.token_file, 'utf8') }) });
+    if (command.warm_gate) {
+      await Promise.all(Array.from({ length: 8 }, () => client.tail('warm', 1, server)));
+      print({ waiting: true });
+      await waitAt(command.warm_gate);
+    }
+    print({ done: true, ...await commands[command.op](command, server) });
   } catch (failure) {
     const isReplaced = failure.problem?.endsWith(':generation_changed') && !failure.status;
     print({ error: isReplaced ? 'replaced' : `${failure.status}`, message: failure.detail ?? failure.message });

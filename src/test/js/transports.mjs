@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import * as client from '../../main/resources/web/tidemark.js';
 
 const DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+const NEWER_DISPATCHER = Symbol.for('undici.globalDispatcher.2');
 const STORED = { count: 1, first: 'a', last: 'a', cursor: 'c' };
 const JSON_TYPE = { 'Content-Type': 'application/json' };
 
@@ -82,8 +83,10 @@ test('a replaced fetch or dispatcher gets each request from fetch', async contex
 test('the settings of an agent count without fetch too', async context => {
   const { url, ways } = await serve(context);
   await client.append('s', 1, { url });
-  const strict = new globalThis[DISPATCHER].constructor({ maxResponseSize: 1 });
-  await replacing(globalThis, DISPATCHER, strict, () => assert.rejects(client.append('s', 1, { url, deadlineMs: 0 }), { stored: 'unknown' }));
+  const [older, newer = older] = [globalThis[DISPATCHER], globalThis[NEWER_DISPATCHER]];
+  const strict = new newer.constructor({ maxResponseSize: 1 });
+  await replacing(globalThis, NEWER_DISPATCHER, strict, () => replacing(globalThis, DISPATCHER, older === newer ? strict : new older.constructor(strict), () => (
+    assert.rejects(client.append('s', 1, { url, deadlineMs: 0 }), { stored: 'unknown' }))));
   assert.equal(ways().length, 2);
 });
 

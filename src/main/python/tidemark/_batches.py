@@ -8,7 +8,8 @@ from collections.abc import Sequence
 
 from ._append import Append
 from ._connection import Backoff, Connection
-from ._errors import StreamReplaced, TidemarkError, error_of, no_acknowledgement
+from ._errors import StreamReplaced, TidemarkError, error_of, is_timeout, no_acknowledgement
+from ._network import is_too_slow, try_s
 from ._runtime import Request, Watch
 from ._values import Appended
 from ._wire import PARTS, Json, cursor_at, generation_of, json_of
@@ -86,6 +87,7 @@ class Batch:
         self._connection = connection
         self._epoch = next(producer.epochs)
         self._key: str | None = None
+        self._timeouts = 0
         # An outage counts against all calls that wait, but a long queue doesn't.
         waited_s = time.monotonic() - max(calls[-1].called_s, lane.stored_s)
         self._backoff = Backoff(connection, connection.endpoint.retry_for - waited_s)
@@ -112,7 +114,8 @@ class Batch:
         headers = {"Idempotency-Key": self._key} if self._key else self._producer.headers(self._epoch)
         headers["Content-Type"] = first.media_type
         headers.update(first.terms.conditions)
-        return Request("POST", first.path + _query([self]), headers, self.body, watch)
+        limit_s = try_s(len(self.body), self._timeouts)
+        return Request("POST", first.path + _query([self]), headers, self.body, watch, limit_s)
 
     def part(self) -> bytes:
         head = b'{"stream":%b,"producer":"%b","epoch":%d,"seq":0,"content_type":"%b","bytes":%d}\n'
@@ -133,11 +136,17 @@ class Batch:
             return self._failed(response)
         self.failure = response
         self.in_doubt |= response.stored != "no"
+        if is_timeout(response):
+            if not self._timeouts:
+                # Otherwise a large body on a dead connection would get no second try.
+                self._backoff.extend(try_s(len(self.body)) - try_s(0))
+            self._timeouts += 1
+        may_split = response.status in (400, 413, 415, 422) or is_too_slow(response.status, len(self.body))
         if not is_final:
             return []
         if not self.in_doubt and response.kind == "too_many_producers" and not self._key:
             self._key = str(uuid.uuid4())
-        elif not self.in_doubt and response.status in (400, 413, 415, 422) and len(self.calls) > 1:
+        elif not self.in_doubt and may_split and len(self.calls) > 1:
             # One call may be the cause, or their sum.
             self.lane.batch, self.lane.calls_max = None, len(self.calls) // 2
             self.lane.waiting.extendleft(reversed(self.calls))
@@ -195,7 +204,7 @@ def doubtful(error: TidemarkError) -> TidemarkError:
 
 def shared_request(batches: Sequence[Batch], watch: Watch) -> Request:
     body = b"".join([batch.part() for batch in batches])
-    return Request("POST", "/v1/events" + _query(batches), {"Content-Type": PARTS}, body, watch)
+    return Request("POST", "/v1/events" + _query(batches), {"Content-Type": PARTS}, body, watch, try_s(len(body)))
 
 
 def parts_in(response: Json, count: int) -> list[Json | Exception]:

@@ -13,7 +13,8 @@ from typing import TypeVar
 from ._cookies import Cookies
 from ._endpoint import Endpoint, checked_token
 from ._errors import TidemarkError, Unavailable, closed_error, error_of
-from ._runtime import POLL_S, SILENCE_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
+from ._network import TIMES, is_outage, is_outlasted, route_of
+from ._runtime import POLL_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
 from ._wire import NDJSON, Json, MessageParser, json_of, parse, parse_page, target_of
 
 T = TypeVar("T")
@@ -41,10 +42,13 @@ class Backoff:
         self._deadline = time.time() + self._limit_s
         self._pause_s = PAUSE_S_MIN
 
+    def extend(self, seconds: float) -> None:
+        self._deadline += seconds
+
     def next_pause_s(self, error: TidemarkError) -> float | None:
         """None if there is no further try."""
         left_s = self._deadline - time.time()
-        if not error.retryable or left_s <= 0:
+        if not (error.retryable or (left_s == math.inf and error.kind and is_outlasted(error.status))) or left_s <= 0:
             return None
         if self._pause_s == 2 * PAUSE_S_MIN:
             self._connection.warn_of_retry(error)
@@ -54,7 +58,7 @@ class Backoff:
         return pause_s
 
     def has_overslept(self) -> bool:
-        return time.time() > self._deadline + SILENCE_S
+        return time.time() > self._deadline + TIMES.silence
 
     async def pause(self, error: TidemarkError, watch: Watch) -> None:
         """Waits for the next try, or raises the error if there is none."""
@@ -126,10 +130,11 @@ class Connection:
         return await self.retry(lambda: self._slots.run(attempt), self.endpoint.retry_for, watch)
 
     async def once(
-        self, method: str, target: str, watch: Watch, json: Json | None = None, silence_s: float = SILENCE_S
+        self, method: str, target: str, watch: Watch, json: Json | None = None, silence_s: float = math.inf
     ) -> Json:
         headers, body = ({}, None) if json is None else ({"Content-Type": "application/json"}, json_of(json))
-        return (await self.exchange(Request(method, target, headers, body, watch, silence_s)))[0]
+        request = Request(method, target, headers, body, watch, min(silence_s, TIMES.silence))
+        return (await self.exchange(request))[0]
 
     async def exchange(self, request: Request) -> tuple[Json, Response]:
         response = await self.open(request)
@@ -146,19 +151,30 @@ class Connection:
         if response.status == 401 and self.endpoint.renew:
             await response.close()
             response = await self._send(request, await self._token_after(token, request.watch))
-        if 200 <= response.status < 300:
+        route = route_of(request.target)
+        if 200 <= response.status < 300 and not self._is_stand_in(route, response.header("Content-Type")):
             return response
         try:
-            raise await self.io(self._refusal(response))
+            raise await self.io(self._refusal(route, response))
         finally:
             await response.close()
+
+    def _is_stand_in(self, route: str, media_type: str) -> bool:
+        """Notes that Tidemark has responded. True if a page has come in its place, such as a network's sign-in page."""
+        if route in self.endpoint.known_routes:
+            return media_type.startswith("text/html")
+        if "json" in media_type or "event-stream" in media_type:
+            self.endpoint.known_routes.add(route)
+        return False
 
     async def io(self, step: Awaitable[T]) -> T:
         """Turns the failure of a transport into that of a call."""
         try:
             return await step
         except (Broken, Overdue) as cause:
-            error = TidemarkError if "CERTIFICATE_VERIFY_FAILED" in str(cause) else Unavailable
+            # A proxy that restarts may show its default certificate for a moment.
+            is_final = "CERTIFICATE_VERIFY_FAILED" in str(cause) and not self.endpoint.known_routes
+            error = TidemarkError if is_final else Unavailable
             message = f"no response from {self.endpoint.netloc}{self.endpoint.via}: {cause}"
             unsent = isinstance(cause, Broken) and not cause.sent
             raise error(message, stored="no" if unsent else "unknown") from cause.__cause__
@@ -197,7 +213,9 @@ class Connection:
 
         return await self._renewal.run(renew)
 
-    async def _refusal(self, response: Response) -> TidemarkError:
+    async def _refusal(self, route: str, response: Response) -> TidemarkError:
+        if response.status < 300:
+            return Unavailable(f"the response{self.endpoint.via} is a page, and not Tidemark's", stored="unknown")
         problem: Json = {}
         if response.header("Content-Type").startswith("application/problem+json"):
             body = await response.read()
@@ -206,6 +224,11 @@ class Connection:
         with suppress(ValueError):
             problem.setdefault("retry_after_ms", 1000 * int(response.header("Retry-After")))
         error = error_of(problem | {"status": response.status})
+        # An older server's 404 for a route is no response of that route.
+        if error.kind and (response.status != 404 or str(error).startswith("there is no stream")):
+            self.endpoint.known_routes.add(route)
+        elif not error.kind and is_outage(response.status) and route in self.endpoint.known_routes:
+            error = error_of(error.problem | {"retryable": True})
         if "detail" not in problem:
             error.args = (f"{error}{self.endpoint.via}",)
         if 300 <= response.status < 400 and (location := response.header("Location")):
@@ -222,7 +245,7 @@ class Messages:
     ) -> None:
         self._connection = connection
         self._accept = accept
-        self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, watch)
+        self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, watch, TIMES.silence)
         self._is_shared = streams is not None
         if streams:
             self._request.method, self._request.body = "POST", json_of(streams)
@@ -231,10 +254,15 @@ class Messages:
         self._problem: Json | None = None
 
     async def __aenter__(self) -> Callable[[], Awaitable[list[Json]]]:
+        known, route = self._connection.endpoint.known_routes, route_of(self._request.target)
+        was_known = route in known
         self._response = await self._connection.open(self._request)
         if not self._response.header("Content-Type").startswith(self._accept):
             await self._response.close()
-            raise TidemarkError(f"the response{self._connection.endpoint.via} isn't {self._accept}; check the URL")
+            if not was_known:
+                known.discard(route)
+            error = Unavailable if was_known else TidemarkError
+            raise error(f"the response{self._connection.endpoint.via} isn't {self._accept}; check the URL")
         return self._receive
 
     async def __aexit__(self, *_: object) -> None:

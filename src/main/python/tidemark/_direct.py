@@ -17,10 +17,10 @@ from types import FrameType
 from typing import Any, NoReturn
 
 from ._endpoint import Endpoint
+from ._network import TIMES
 from ._runtime import CONNECT_S, POLL_S, Broken, Overdue, Request, Watch
 from ._waits import aside
 
-IDLE_S_MAX = 5.0
 CHUNK_BYTES = 64 << 10
 _FAILURES = (OSError, http.client.HTTPException)
 
@@ -108,7 +108,7 @@ class DirectTransport:
         line.used_s = time.monotonic()
         self._idle.append(line)
         with suppress(IndexError):
-            if self.closed or line.used_s - self._idle[0].used_s > IDLE_S_MAX:
+            if self.closed or line.used_s - self._idle[0].used_s > TIMES.idle:
                 self._idle.popleft().hang_up()
 
     def _reuse(self) -> "_Line | None":
@@ -144,17 +144,21 @@ class _Line:
         self.used_s = 0.0
 
     def exchange(self, transport: DirectTransport, request: Request, prefix: str) -> http.client.HTTPResponse:
-        self._http.sock = outgoing = _Outgoing(_WatchedSocket(self._peer, transport, request))
+        watched = _WatchedSocket(self._peer, transport, request)
+        self._http.sock = outgoing = _Outgoing(watched)
         try:
             self._http.request(request.method, prefix + request.target, request.body, request.headers)
             outgoing.flush()
-            return self._http.getresponse()
+            is_cut_short = bool(watched.early)
+            response = self._http.getresponse()
+            response.will_close |= is_cut_short
+            return response
         finally:
             self._http.sock = None
 
     def is_usable(self) -> bool:
         """An idle connection is readable only if the server has closed it."""
-        if time.monotonic() - self.used_s > IDLE_S_MAX:
+        if time.monotonic() - self.used_s > TIMES.idle:
             return False
         if not hasattr(select, "poll"):
             return not select.select([self._peer], [], [], 0)[0]
@@ -179,15 +183,35 @@ class _WatchedSocket(io.RawIOBase):
         self._transport = transport
         self._request = request
         self._checked_s = time.monotonic()
+        self.early = b""
+        """The beginning of a response that came before the end of the request."""
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: Any) -> int:
-        return self._patiently(self._peer.recv_into, buffer)
+        if not self.early:
+            return self._patiently(self._peer.recv_into, buffer)
+        count = min(len(buffer), len(self.early))
+        buffer[:count], self.early = self.early[:count], self.early[count:]
+        return count
 
     def write(self, buffer: Any) -> int:
-        return self._patiently(self._peer.send, buffer)
+        return self._patiently(self._send, buffer)
+
+    def _send(self, buffer: Any) -> int:
+        """A write that stalls looks for a response, because a peer that refuses the body may stop reading."""
+        try:
+            return self._peer.send(buffer)
+        except TimeoutError as error:
+            if error.errno or _is_programs(error):
+                raise
+        self._peer.settimeout(POLL_S / 100)
+        try:
+            self.early = self._peer.recv(CHUNK_BYTES)
+        finally:
+            self._peer.settimeout(POLL_S)
+        raise ConnectionAbortedError("the peer takes no more of the request")
 
     def _patiently(self, step: Callable[[Any], int], buffer: Any) -> int:
         began_s = now_s = time.monotonic()

@@ -54,6 +54,8 @@ class Endpoint:
         self.renew = token if callable(token) else None
         self.token = checked_token(token) if token and not callable(token) else None
         self._verify = verify
+        self.known_routes: set[str] = set()
+        """Tidemark has responded on these. Another program's response there is an outage, and not a wrong URL."""
 
         parsed = httpx.URL(url)
         self.scheme = parsed.scheme

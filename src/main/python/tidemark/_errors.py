@@ -3,6 +3,7 @@
 from datetime import timedelta
 from typing import Any, Literal
 
+from ._network import passes
 from ._values import Appended, Gap
 
 Stored = Literal["no", "unknown", "yes"]
@@ -79,6 +80,9 @@ _BY_KIND: dict[str | None, type[TidemarkError]] = {
 }
 
 
+_HTTPX_TIMEOUTS = ("ReadTimeout", "WriteTimeout")
+
+
 def _kind(problem: dict[str, Any]) -> str | None:
     # Inside a streamed response, `type` is "error", and `problem` has the URN.
     return str(problem.get("problem", problem.get("type"))).partition("urn:tidemark:problem:")[2] or None
@@ -87,10 +91,15 @@ def _kind(problem: dict[str, Any]) -> str | None:
 def error_of(problem: dict[str, Any]) -> TidemarkError:
     """The error for a problem of the server, or for a proxy's bare status."""
     status = problem.get("status", 500)
-    retryable = problem.get("retryable", status in (408, 429, 502, 503, 504))
+    retryable = problem.get("retryable", passes(status))
     error = Unavailable if retryable else _BY_KIND.get(_kind(problem), TidemarkError)
     stored = problem.get("stored", "unknown" if status >= 500 else "no")
     return error(problem.get("detail", f"the response has status {status}"), problem, stored=stored)
+
+
+def is_timeout(error: TidemarkError) -> bool:
+    """True if a try has ended because no byte came in time."""
+    return isinstance(error.__cause__, TimeoutError) or type(error.__cause__).__name__ in _HTTPX_TIMEOUTS
 
 
 def closed_error() -> TidemarkError:
@@ -108,6 +117,6 @@ def is_absent_stream(error: NotFound) -> bool:
 
 def with_advice(error: TidemarkError, route: str) -> TidemarkError:
     """Explains the 404 of a route that older servers lack."""
-    if error.status == 404:
+    if error.status == 404 and not error.retryable:
         error.args = (f"the server or a proxy lacks the route {route}; upgrade the server, or check the URL",)
     return error

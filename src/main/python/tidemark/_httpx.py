@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from ._direct import shut_down
 from ._endpoint import Endpoint, httpx
 from ._errors import closed_error
+from ._network import TIMES
 from ._runtime import CONNECT_S, Broken, Request
 from ._waits import aside, watched
 
@@ -38,7 +39,7 @@ def _io() -> Iterator[None]:
 
 
 def _pool(kind: Callable[..., T], endpoint: Endpoint) -> T:
-    limits = httpx.Limits(max_connections=None, max_keepalive_connections=None)
+    limits = httpx.Limits(max_connections=None, max_keepalive_connections=None, keepalive_expiry=TIMES.idle)
     try:
         return kind(verify=endpoint.tls, limits=limits, proxy=httpx.Proxy(endpoint.proxy) if endpoint.proxy else None)
     except ImportError as cause:

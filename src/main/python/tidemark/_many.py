@@ -9,6 +9,7 @@ from typing import TypedDict
 from ._batches import Producer
 from ._connection import Backoff, Connection
 from ._errors import TidemarkError, Unavailable, error_of, no_acknowledgement
+from ._network import try_s
 from ._runtime import Request, Watch
 from ._values import Appended
 from ._wire import BYTES, ENVELOPES, Json, check_options, encode_parts, listed, target_of
@@ -67,7 +68,7 @@ class Parts:
 
     def fail(self, error: TidemarkError) -> None:
         """Takes the failure of a whole request."""
-        if error.status == 404:
+        if error.status == 404 and not error.retryable:
             error.args = (f"{error}; {NO_ROUTE}",)
         if event := self._event_at(error.problem.get("line")):
             error.args = (f"{error}; that line is {event}",)
@@ -167,8 +168,9 @@ class ManyWriter:
         """Sends the open parts. Returns the request's error if some are still open."""
         headers = {"Content-Type": ENVELOPES} | identity
         body = b"\n".join(parts.open.values())
+        request = Request("POST", parts.target, headers, body, watch, try_s(len(body)))
         try:
-            parts.note((await self._connection.exchange(Request("POST", parts.target, headers, body, watch)))[0])
+            parts.note((await self._connection.exchange(request))[0])
         except TidemarkError as error:
             if "streams" in error.problem:
                 parts.note(error.problem)

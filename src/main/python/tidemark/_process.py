@@ -14,7 +14,8 @@ from ._children import at_end_of_children
 from ._connection import renewing
 from ._endpoint import Endpoint
 from ._errors import Unavailable
-from ._runtime import POLL_S, SILENCE_S, Watch, log
+from ._network import TIMES
+from ._runtime import POLL_S, Watch, log
 from ._sends import Sends, Sent
 from ._session import Session
 from ._threads import Threads, run
@@ -168,7 +169,7 @@ class ProcessSession(Session):
 
     def _await_room(self, call: Append) -> None:
         endpoint = self.connection.endpoint
-        limit = Watch(endpoint.timeout or endpoint.retry_for or SILENCE_S)
+        limit = Watch(endpoint.timeout or endpoint.retry_for or TIMES.silence)
 
         def fits() -> bool:
             if limit.left_s() <= 0:

@@ -20,8 +20,6 @@ Job = Callable[[], Coroutine[Any, Any, None]]
 
 log = logging.getLogger("tidemark")
 
-# Longer than the 15 s between heartbeats, and than a waiting take.
-SILENCE_S = 30.0
 CONNECT_S = 5.0
 POLL_S = 0.1
 
@@ -79,7 +77,7 @@ class Request:
     headers: dict[str, str]
     body: bytes | None
     watch: Watch
-    silence_s: float = SILENCE_S
+    silence_s: float
 
 
 class Response(Protocol):

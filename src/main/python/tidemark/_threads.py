@@ -16,7 +16,8 @@ from ._callbacks import call, ran
 from ._direct import DirectTransport
 from ._endpoint import Endpoint
 from ._httpx import ProxyTransport
-from ._runtime import SILENCE_S, Job, Transport, Watch, log
+from ._network import TIMES
+from ._runtime import Job, Transport, Watch, log
 from ._waits import aside, on_thread
 
 T = TypeVar("T")
@@ -79,8 +80,8 @@ class Threads:
         time.sleep(seconds)
 
     async def token_from(self, function: Callable[[], object], watch: Watch) -> object:
-        limit = Watch(min(SILENCE_S, watch.left_s()))
-        is_callers = watch.left_s() > SILENCE_S and threading.current_thread().name != SENDER
+        limit = Watch(min(TIMES.silence, watch.left_s()))
+        is_callers = watch.left_s() > TIMES.silence and threading.current_thread().name != SENDER
         token = call(function) if is_callers else aside(partial(call, function), limit.check)
         if inspect.isawaitable(token):
             return aside(lambda: asyncio.run(asyncio.wait_for(token, None)), limit.check)

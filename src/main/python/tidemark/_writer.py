@@ -27,7 +27,8 @@ from ._batches import (
     shared_request,
 )
 from ._connection import REQUESTS_MAX, Connection, renewing
-from ._errors import TidemarkError, Unavailable
+from ._errors import TidemarkError, Unavailable, is_timeout
+from ._network import BatchSize
 from ._runtime import Watch, log
 from ._wire import Json
 
@@ -76,6 +77,7 @@ class Writer:
         self._shared = _Route(SHARED_REQUESTS_MAX)
         self._sent: set[Lane] = set()
         self._paused: set[Lane] = set()
+        self._size = BatchSize()
         self._ticks = False
         self._announced = False
         self._refused_until_s = 0.0
@@ -224,7 +226,7 @@ class Writer:
         batches: list[Batch] = []
         shared = route is self._shared
         parts_max, bytes_max = (SHARED_PARTS_MAX, PART_BYTES_MAX) if shared else (1, BATCH_BYTES_MAX)
-        events_left, bytes_left = SHARED_EVENTS_MAX, SHARED_BYTES_MAX
+        events_left, bytes_left = SHARED_EVENTS_MAX, min(SHARED_BYTES_MAX, self._size.bytes_max)
         for lane in list(itertools.islice(route.waiting, parts_max)):
             if batches:
                 first = lane.waiting[0]
@@ -296,9 +298,12 @@ class Writer:
         watch = Watch(self._timeout_s, lambda: all(batch.is_given_up() for batch in batches))
         announced: bool | None = None
         failed = False
+        size, began_s = 0, time.monotonic()
         try:
             request = shared_request(batches, watch) if shared else batches[0].request(watch)
+            size = len(request.body or b"")
             fields, response = await self._connection.exchange(request)
+            self._size.carried(size, time.monotonic() - began_s)
             parts: list[Json | Exception] = parts_in(fields, len(batches)) if shared else [fields]
             announced = response.header("Tidemark-Parts") == "1"
         except asyncio.CancelledError:
@@ -310,6 +315,7 @@ class Writer:
             raise
         except Exception as error:
             parts, failed = [error] * len(batches), True
+            self._shrink_after(error, size)
             if shared and isinstance(error, TidemarkError) and error.status not in (401, 408, 429):
                 announced = False
                 if not error.retryable:
@@ -327,6 +333,14 @@ class Writer:
                 self._place(batch.lane)
             self._wake(but=route if goes_on else None)
             self._complete(outcomes)
+
+    def _shrink_after(self, error: Exception, size: int) -> None:
+        if not size or not isinstance(error, TidemarkError):
+            return
+        if error.status == 408 or is_timeout(error):
+            self._size.timed_out(size)
+        elif error.status == 413 and not error.kind:
+            self._size.refused(size)
 
     def _complete(self, outcomes: Outcomes) -> None:
         for call, outcome in outcomes:

@@ -2,9 +2,11 @@
 
 import asyncio
 import base64
+import dataclasses
 import inspect
 import json
 import logging
+import os
 import sys
 import threading
 import time
@@ -12,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import tidemark
+from tidemark._network import TIMES
 
 
 def say(**line):
@@ -110,7 +113,19 @@ def brief(tail):
     return [tail.stream, [json.loads(event.raw) for event in tail.events], tail.complete, number]
 
 
+async def warm_up(client, gate):
+    if isinstance(client, tidemark.AsyncClient):
+        await asyncio.gather(*(client.tail("warm", 1) for _ in range(8)))
+    else:
+        with ThreadPoolExecutor(8) as threads:
+            list(threads.map(client.tail, ["warm"] * 8))
+    say(waiting=True)
+    await asyncio.to_thread(wait_at, gate)
+
+
 async def perform(client, command):
+    if "warm_gate" in command:
+        await warm_up(client, command["warm_gate"])
     stream, gate, stop = command.get("stream"), command.get("gate"), threading.Event()
 
     def handle(event):
@@ -160,7 +175,7 @@ async def perform(client, command):
 async def run(command):
     is_async = sys.argv[1:] == ["async"]
     kind = tidemark.AsyncClient if is_async else tidemark.Client
-    options = {"retry_for": command.get("deadline_ms", 60_000) / 1000}
+    options = {"retry_for": 0 if command.get("one_try") else command.get("deadline_ms", 60_000) / 1000}
     if "buffer_bytes" in command:
         options["buffer_bytes"] = command["buffer_bytes"]
     client = kind(command["url"], token=Path(command["token_file"]).read_text, **options)
@@ -174,5 +189,7 @@ async def run(command):
 
 
 if __name__ == "__main__":
+    for field in dataclasses.fields(TIMES):
+        setattr(TIMES, field.name, getattr(TIMES, field.name) / int(os.environ.get("DRIVER_SPEEDUP", "1")))
     for line in sys.stdin:
         asyncio.run(run(json.loads(line)))

@@ -1,20 +1,19 @@
 // Sends the events of one or more calls as one request, and gives each call its own outcome.
 import { cursorWithin, sameGeneration } from './cursors.js';
 import { withKeepalive } from './keepalive.js';
-import { NDJSON } from './payloads.js';
+import { isKnown, isTimeout, isTooSlow, isUnsent, mayPass, TIMES, tryMs } from './network.js';
+import { ENVELOPES, lineOf, NDJSON } from './payloads.js';
 import { errorOf, PROBLEM } from './problems.js';
-import { addressOf, ANSWER_MS, ask, redirectOf } from './requests.js';
-import { mayPass, pauseMs, sleep } from './retries.js';
+import { addressOf, ask, redirectOf } from './requests.js';
+import { pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { Call } from './calls.js' */
 /** @import { WholeResponse } from './dispatch.js' */
 /** @import { Lane } from './lanes.js' */
 
-/** A try waits longer for its response by the time that a slow line takes for the body. */
-export const SLOW_BYTES_PER_MS = 10;
 /** Refusals that may be due to one call of several, or to their sum. */
-const CONTENT_REFUSALS = [400, 413, 422];
+const CONTENT_REFUSALS = [400, 413, 415, 422];
 
 /** @typedef {{calls: Call[], epoch: number, inDoubt: boolean, refusal?: unknown}} SharedTry A batch's failed try in a shared request. */
 
@@ -33,6 +32,7 @@ export async function sendBatch(lane, calls, producer, tried) {
   /** @type {'no' | 'unknown'} */
   let stored = tried?.inDoubt ? 'unknown' : 'no';
   let guard = guardOf(lane, calls[0]);
+  let timeouts = 0;
   for (let failures = 0; calls.some(call => call.isOpen); failures++) {
     // A request that may be stored has to be repeated as it was.
     if (stored === 'no') calls = calls.filter(call => call.isOpen);
@@ -40,10 +40,13 @@ export async function sendBatch(lane, calls, producer, tried) {
       if (calls[0].options.sameStream && lane.isReplaced) throw replacementOf(lane.stream);
       if (failures === 0 && tried?.refusal) throw tried.refusal;
       for (const call of calls) call.stored = 'unknown';
-      return handOut(lane, calls, await postBatch(lane, calls, { ...identity, ...guard }));
+      return handOut(lane, calls, await postBatch(lane, calls, { ...identity, ...guard }, timeouts));
     } catch (/** @type {any} */ failure) {
       if (mayHaveStored(failure)) stored = 'unknown';
       for (const call of calls) call.stored = stored;
+      const bytes = bytesOfBatch(calls);
+      lane.routes.size.failed(bytes, failure);
+      if (isTimeout(failure) && timeouts++ === 0) lane.allowForUpload(calls, tryMs(bytes) - tryMs(0));
       if (guard && failure.status === 412) {
         // In the same generation, only another writer has come between.
         if (sameGeneration(failure.cursor, lane.cursor)) guard = undefined;
@@ -51,7 +54,7 @@ export async function sendBatch(lane, calls, producer, tried) {
       } else if (failure.type === `${PROBLEM}too_many_producers` && identity && stored === 'no') {
         // The stream has no place to remember this writer. Without one, the append is sent again only while nothing can be stored.
         identity = undefined;
-      } else if (calls.length > 1 && stored === 'no' && CONTENT_REFUSALS.includes(failure.status)) {
+      } else if (calls.length > 1 && stored === 'no' && (CONTENT_REFUSALS.includes(failure.status) || isTooSlow(failure, bytes))) {
         const half = calls.length >> 1;
         await sendBatch(lane, calls.slice(0, half), producer);
         await sendBatch(lane, calls.slice(half), producer);
@@ -81,7 +84,7 @@ async function pauseForRetry(calls, failure, failures, stored) {
   failUnlessLaterThan(Date.now() + pause);
   if (calls.some(call => call.isOpen)) await sleep(pause);
   // A page may have slept for longer than the server remembers.
-  failUnlessLaterThan(Date.now() - ANSWER_MS);
+  failUnlessLaterThan(Date.now() - TIMES.answer);
 }
 
 /**
@@ -98,16 +101,23 @@ function guardOf({ cursor }, call) {
  * @returns {{type: string, body: string | Blob}} the same for each try, on either route
  */
 export function bodyOfBatch(calls) {
-  return calls.length > 1 ? { type: NDJSON, body: calls.map(call => call.payload.body).join('\n') } : calls[0].payload;
+  const { payload } = calls[0];
+  return calls.length > 1 ? { type: payload.binary ? ENVELOPES : NDJSON, body: calls.map(call => lineOf(call.payload)).join('\n') } : payload;
+}
+
+/** @param {Call[]} calls */
+function bytesOfBatch(calls) {
+  return calls.reduce((sum, call) => sum + call.bytes, 0);
 }
 
 /**
  * @param {Lane} lane
  * @param {Call[]} calls
  * @param {Record<string, string>} headers
+ * @param {number} timeouts earlier tries that got no response in time
  * @returns {Promise<Api.Appended & {ids?: string[]}>}
  */
-async function postBatch(lane, calls, headers) {
+async function postBatch(lane, calls, headers, timeouts) {
   const { url, keepalive, finish, finishAfterIdle, expireAfter, ifMatch, ifEmpty } = calls[0].options;
   const ids = calls.length > 1 || undefined;
   const { type, body } = bodyOfBatch(calls);
@@ -117,11 +127,14 @@ async function postBatch(lane, calls, headers) {
   headers['Content-Type'] = type;
   if (ifMatch !== undefined) headers['If-Match'] = `"${`${ifMatch}`.replaceAll('"', '')}"`;
   if (ifEmpty) headers['If-None-Match'] = '*';
-  const until = performance.now() + ANSWER_MS + calls.reduce((sum, call) => sum + call.bytes, 0) / SLOW_BYTES_PER_MS;
+  const bytes = bytesOfBatch(calls);
+  const began = performance.now();
+  const until = began + tryMs(bytes, timeouts);
   const post = async (keepalive = false) => {
     const answer = await ask(address, calls[0].options, { method: 'POST', headers, body, until, keepalive });
+    lane.routes.size.carried(bytes, performance.now() - began);
     if (headers['Producer-Id']) lane.routes.noteSupport(answer);
-    return acknowledgementIn(answer);
+    return acknowledgementIn(answer, address);
   };
   return keepalive ? withKeepalive(calls[0], post) : post();
 }
@@ -162,9 +175,10 @@ function replacementOf(stream) {
  * Status 200 alone proves nothing: after a redirect with 301, 302 or 303, fetch sends a GET, and another server may accept anything.
  *
  * @param {WholeResponse} answer to an append, with a status of success
+ * @param {URL} address
  * @returns {Promise<Api.Appended>} the server's acknowledgement; rejects if the answer isn't one
  */
-async function acknowledgementIn(answer) {
+async function acknowledgementIn(answer, address) {
   const text = await answer.text();
   let fields;
   try {
@@ -173,7 +187,7 @@ async function acknowledgementIn(answer) {
     if (/json/.test(answer.headers.get('Content-Type') ?? '')) throw cut;
   }
   if (isAcknowledgement(fields)) return fields;
-  throw noAcknowledgement(answer, answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown');
+  throw noAcknowledgement(answer, address, answer.redirected && Array.isArray(fields?.events) ? 'no' : 'unknown');
 }
 
 /** @param {any} fields */
@@ -183,10 +197,12 @@ export function isAcknowledgement(fields) {
 
 /**
  * @param {WholeResponse} answer
+ * @param {URL} address
  * @param {'no' | 'unknown'} stored
  */
-export function noAcknowledgement(answer, stored) {
-  return Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable: false, stored });
+export function noAcknowledgement(answer, address, stored) {
+  const retryable = isKnown(address) && (answer.redirected || !/json/.test(answer.headers.get('Content-Type') ?? ''));
+  return Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable, stored });
 }
 
 /**
@@ -195,6 +211,5 @@ export function noAcknowledgement(answer, stored) {
  */
 export function mayHaveStored(failure) {
   if (failure.stored) return failure.stored !== 'no';
-  // Only Node.js tells that no connection was made.
-  return failure.status ? failure.status >= 500 : !['ECONNREFUSED', 'ENOTFOUND'].includes(failure.cause?.code);
+  return failure.status ? failure.status >= 500 : !isUnsent(failure);
 }

@@ -1,4 +1,5 @@
 // An append from its call to its result, and the memory that all of them hold.
+import { sizeOf } from './payloads.js';
 import { errorOf } from './problems.js';
 import { DEADLINE_MS, lastMessageOf } from './retries.js';
 
@@ -67,7 +68,7 @@ export class Call {
     this.payload = payload;
     this.options = options;
     this.until = Date.now() + deadlineMs;
-    this.bytes = typeof payload.body === 'string' ? payload.body.length : payload.body.size;
+    this.bytes = sizeOf(payload);
     if (queuedBytes > 0 && queuedBytes + this.bytes + CALL_BYTES > maxQueuedBytes) {
       throw errorOf('queue_full', `waiting appends would exceed 'maxQueuedBytes' (${maxQueuedBytes}); await earlier ones`, { retryable: true });
     }
@@ -110,7 +111,7 @@ export class Call {
 
   /** @param {Call} other */
   maySendWith(other) {
-    return !this.#goesAlone && !other.#goesAlone && this.hasOptionsOf(other);
+    return !this.#goesAlone && !other.#goesAlone && !this.payload.binary === !other.payload.binary && this.hasOptionsOf(other);
   }
 
   /** @param {Api.Appended | Promise<never>} outcome ignored if the call has one */

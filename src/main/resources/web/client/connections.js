@@ -13,6 +13,8 @@ export const eventStreams = new Set();
 export const askedEventStreams = new Set();
 /** @type {Set<URL>} the addresses of the WebSockets that are open */
 export const webSockets = new Set();
+/** @type {Set<string>} the origins whose idle connections are being swept */
+const sweeping = new Set();
 
 /**
  * @param {URL} address of an event stream that replaces a WebSocket
@@ -39,6 +41,27 @@ export function noConnection(users) {
 }
 
 /**
+ * @param {URL} address of any request to a server
+ * @returns {Promise<boolean>} true if a request that the server always answers at once gets no response
+ */
+function isSilent(address) {
+  const health = address.origin + address.pathname.replace(/(.*)\/v1\/(streams.*|(events|tails|subscribe)$)/, '$1/health/live');
+  return fetch(health, { signal: AbortSignal.timeout(STUCK_MS), cache: 'no-store' }).then(() => false, failure => failure.name === 'TimeoutError');
+}
+
+/**
+ * After a timeout, a browser's idle connections are probably dead too. A page can't close them, so each gets a small request, whose timeout
+ * closes it. Node.js keeps an idle connection for less time than a try takes.
+ *
+ * @param {URL} address
+ */
+export function sweepIdleConnections(address) {
+  if (!globalThis.location || sweeping.has(address.origin)) return;
+  sweeping.add(address.origin);
+  Promise.all(Array.from({ length: BROWSER_CONNECTIONS }, () => isSilent(address))).then(() => sweeping.delete(address.origin));
+}
+
+/**
  * Fetches, but fails where a browser would queue the request behind this page's event streams for ever. Their number alone doesn't tell,
  * because HTTP/2 allows many more. So a second request, which the server always answers at once, has to be stuck too.
  *
@@ -52,12 +75,9 @@ export async function fetchUnlessStuck(address, request) {
   request.signal?.throwIfAborted();
   request.signal?.addEventListener('abort', () => abort.abort(request.signal?.reason));
   const isFull = () => [...eventStreams].filter(open => open.origin === address.origin).length >= BROWSER_CONNECTIONS;
-  const health = address.origin + address.pathname.replace(/(.*)\/v1\/(streams.*|(events|tails|subscribe)$)/, '$1/health/live');
-  const isSilent = () => fetch(health, { signal: AbortSignal.timeout(STUCK_MS) })
-    .then(() => false, failure => failure.name === 'TimeoutError');
   let waits = true;
   const watch = setInterval(async () => {
-    if (isFull() && await isSilent() && isFull() && waits) abort.abort(Object.assign(noConnection("this page's event streams"), { full: true }));
+    if (isFull() && await isSilent(address) && isFull() && waits) abort.abort(Object.assign(noConnection("this page's event streams"), { full: true }));
   }, STUCK_MS);
   try {
     return await fetch(address, { ...request, signal: abort.signal });

@@ -1,7 +1,9 @@
 // A worker of a consumer group.
 import { group } from './group.js';
+import { mayPass } from './network.js';
 import { endOf, errorOf, isAbsence, tell, unusable } from './problems.js';
-import { LOOK_MS, mayPass, pauseMs, sleep } from './retries.js';
+import { LOOK_MS, pauseMs, sleep } from './retries.js';
+import { whenOnline } from './silence.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -92,7 +94,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
         if (closing.signal.aborted || !(passes(failure) || failure.status >= 500)) throw failure;
         connected = false;
         tell(onState, 'waiting', failure);
-        await sleep(failure.status === 404 ? LOOK_MS : pauseMs(failures), closing.signal);
+        await sleep(isAbsence(failure) ? LOOK_MS : pauseMs(failures), closing.signal);
         closing.signal.throwIfAborted();
       }
     }
@@ -168,6 +170,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
     // The server ends the take. One that was only cut off here could still arrive after the worker has left.
     const stop = () => { stopping = verbs.leave(consumer, { signal: AbortSignal.timeout(LEAVE_MS) }).catch(() => {}).then(() => abort.abort()); };
     closing.signal.addEventListener('abort', stop);
+    const stopListening = whenOnline(() => abort.abort(new Error('the network has changed')));
     try {
       return await verbs.take(consumer, { max, waitMs: TAKE_WAIT_MS, signal: abort.signal });
     } catch (/** @type {any} */ failure) {
@@ -176,6 +179,7 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
       return { events: [], gaps: [], more: true };
     } finally {
       closing.signal.removeEventListener('abort', stop);
+      stopListening();
       await stopping;
     }
   }

@@ -1,4 +1,5 @@
 // The followers with one server and token, and when they share connections.
+import { SocketProbe } from './fallback.js';
 import { streamsAddress } from './requests.js';
 import { SharedConnection } from './shared.js';
 import { tokenFrom } from './tokens.js';
@@ -20,6 +21,7 @@ export class Crowd {
   #connections = [];
   /** @type {Map<boolean, number>} for WebSockets and for responses */
   #refusedMs = new Map();
+  probe = new SocketProbe(this);
 
   /**
    * @param {string | undefined} url

@@ -30,6 +30,14 @@ function isFetchOfNode() {
 }
 
 /**
+ * @param {any} dispatcher
+ * @param {string} kind the name of a class of undici
+ */
+function isUnchanged(dispatcher, kind) {
+  return dispatcher.constructor?.name === kind && dispatcher.dispatch === dispatcher.constructor.prototype.dispatch;
+}
+
+/**
  * @param {URL} address
  * @param {boolean | undefined} useFetch the option
  * @returns {Dispatcher | undefined} undefined if the request needs `fetch`
@@ -40,9 +48,9 @@ export function dispatcherFor(address, useFetch) {
   if (useFetch === false && !NODE[DISPATCHER]) new Headers();
   const dispatcher = NODE[DISPATCHER];
   if (!dispatcher || useFetch === false) return dispatcher;
-  // Any other dispatcher may rely on the form of a request from `fetch`.
-  const isPlain = dispatcher.constructor?.name === 'Agent' && dispatcher.dispatch === dispatcher.constructor.prototype.dispatch
-    && (NODE[NEWER_DISPATCHER] ?? dispatcher) === dispatcher;
+  // Any other dispatcher may rely on the form of a request from `fetch`. From Node.js 26 on, the older one wraps the newer one.
+  const newer = NODE[NEWER_DISPATCHER] ?? dispatcher;
+  const isPlain = isUnchanged(newer, 'Agent') && (newer === dispatcher || isUnchanged(dispatcher, 'Dispatcher1Wrapper'));
   return isPlain && !NODE.location && reached.has(address.origin) && isFetchOfNode() ? dispatcher : undefined;
 }
 
@@ -62,10 +70,11 @@ export function noteReached(address, response) {
  * @param {URL} address
  * @param {PlainRequest} request
  * @param {number | undefined} limitMs
+ * @param {(() => void) | undefined} heard told of each piece of the body
  * @returns {Promise<WholeResponse>}
  */
-export async function dispatchWhole(dispatcher, address, request, limitMs) {
-  const response = await exchangeOn(dispatcher, address, request, limitMs);
+export async function dispatchWhole(dispatcher, address, request, limitMs, heard) {
+  const response = await exchangeOn(dispatcher, address, request, limitMs, heard);
   const location = REDIRECTS.includes(response.status) && response.headers.get('Location');
   if (!location) return response;
   // The request isn't repeated at its address, because the server may have acted on it.
@@ -79,7 +88,7 @@ export async function dispatchWhole(dispatcher, address, request, limitMs) {
 }
 
 /** @type {typeof dispatchWhole} */
-function exchangeOn(dispatcher, address, { method = 'GET', headers: given = {}, body, signal }, limitMs) {
+function exchangeOn(dispatcher, address, { method = 'GET', headers: given = {}, body, signal }, limitMs, heard) {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     /** @type {Uint8Array<ArrayBuffer>[]} */
@@ -122,7 +131,10 @@ function exchangeOn(dispatcher, address, { method = 'GET', headers: given = {}, 
           if (status >= 200) head = { status, fields };
           return true;
         },
-        onData: (/** @type {Uint8Array<ArrayBuffer>} */ piece) => pieces.push(piece) > 0,
+        onData(/** @type {Uint8Array<ArrayBuffer>} */ piece) {
+          heard?.();
+          return pieces.push(piece) > 0;
+        },
         onComplete: end,
         onError,
       });

@@ -2,10 +2,11 @@
 import { Crowd } from './crowds.js';
 import { FOLLOW_OPTIONS, followIn } from './follow.js';
 import { parsePage } from './messages.js';
+import { TIMES } from './network.js';
 import { refuseUnknown, withoutNulls } from './options.js';
 import { errorOf, needsUpgrade, unusable } from './problems.js';
 import { askForText, streamsAddress } from './requests.js';
-import { retrying } from './retries.js';
+import { reading, retrying } from './retries.js';
 import { STREAMS_MAX } from './shared.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -59,12 +60,12 @@ export async function* tails(which, n, given) {
   const cursors = new Map(places.map(([name, cursor]) => [name.normalize(), cursor]));
   streamsAddress(url, ''); // throws at once if the option 'url' is wrong
 
-  /** @type {(names?: string[], after?: string) => Promise<{streams: Api.StreamTail[], next?: string}>} */
-  const pageOf = async (names, after) => {
+  /** @type {(names?: string[], after?: string, silenceMs?: number) => Promise<{streams: Api.StreamTail[], next?: string}>} */
+  const pageOf = async (names, after, silenceMs) => {
     const address = streamsAddress(url, '/../tails', { n, view, after, prefix: names ? undefined : prefix || undefined });
     const body = names && { streams: names, cursors: Object.fromEntries(names.map(name => [name, cursors.get(name) ?? undefined])) };
-    const text = await askForText(address, options, { method: body && 'POST', body, waitMs: TAILS_MS, signal }).catch(failure => {
-      throw failure?.status === 404 ? needsUpgrade('/v1/tails') : failure;
+    const text = await askForText(address, options, { method: body && 'POST', body, waitMs: TAILS_MS, silenceMs, signal }).catch(failure => {
+      throw failure?.status === 404 && !failure.retryable ? needsUpgrade('/v1/tails') : failure;
     });
     const page = parsePage(text, 'streams', entry => ({ events: [], complete: false, ...parsePage(entry) }));
     if (!page.missing_shards) return page;
@@ -77,7 +78,7 @@ export async function* tails(which, n, given) {
     /** @type {string | undefined} */
     let after;
     do {
-      const page = await retrying(() => pageOf(lot, after), options);
+      const page = await reading(silenceMs => pageOf(lot, after, silenceMs), TIMES.answer + TAILS_MS, options);
       yield* await withRetriedEntries(page.streams, pageOf, options);
       after = page.next;
     } while (after);

@@ -2,11 +2,13 @@
 import { NO_CONNECTION, noSpareConnection } from './connections.js';
 import { Crowd } from './crowds.js';
 import { parse } from './messages.js';
+import { isTidemarks } from './network.js';
 import { checkTimeLimit, warnOfUnknown, withoutNulls } from './options.js';
 import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './problems.js';
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
-import { openConnection, watchSilence } from './transports.js';
+import { SilenceWatch, whenOnline } from './silence.js';
+import { openConnection } from './transports.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -43,6 +45,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   const onState = options.onState ?? ((state, problem) => {
     if (state === 'ended' && problem?.type !== FINISHED) console.error(`following '${stream}' ended: ${problem?.detail ?? problem?.title}`, problem);
     else if (problem?.type === NO_CONNECTION) console.error(`following '${stream}' waits: ${problem.detail}`, problem);
+    else if (state === 'waiting' && problem?.status && !isTidemarks(problem)) warnOfOutage(problem);
   });
   const subscription = { cursor: options.after, close };
   const backlog = inOrder();
@@ -53,6 +56,10 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   let wasFull = false;
   let failures = 0;
   let socketsWork = false;
+  const silence = new SilenceWatch();
+  /** True from the silence of a WebSocket until the follower has caught up. An event stream shows the bytes of a large event as they come. */
+  let needsBytes = false;
+  let hasWarned = false;
   /** True once the stream was found absent. The server then waits for it, unless it refuses to. Then this side looks again and again. */
   let wasAbsent = false;
   let serverWaits = true;
@@ -87,6 +94,12 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     tell(onState, 'ended', problem);
   }
 
+  /** @param {Api.Problem} problem of a proxy that responds in the server's place */
+  function warnOfOutage(problem) {
+    if (!hasWarned) console.warn(`following '${stream}' waits, and tries again: ${problem.message}`);
+    hasWarned = true;
+  }
+
   /** @param {Api.Problem} absence */
   function beginWaiting(absence) {
     const limit = waitMs === undefined ? undefined : setTimeout(end, waitMs, { ...absence, detail: `${absence.detail}; waited ${waitMs} ms` });
@@ -98,13 +111,29 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   const lacksRoute = (/** @type {boolean} */ bySocket) => crowd.shares === 'always' && crowd.isRefused(bySocket);
 
   function connect() {
-    const trySocket = socketsWork || (failures % 2 === 0 && typeof WebSocket === 'function');
+    const hasSockets = typeof WebSocket === 'function';
+    const trySocket = needsBytes ? failures % 2 === 0 : socketsWork || (failures % 2 === 0 && hasSockets);
     const bySocket = transport ? transport === 'websocket' : trySocket && !lacksRoute(true);
+    silence.socketFellSilent = false;
     const start = subscription.cursor ? { after: subscription.cursor } : { tail };
     const query = { ...start, view, filter, wait: asksToWait() || undefined };
     const address = addressOf(url, stream, bySocket ? 'subscribe' : 'events', query);
     /** @type {Api.Problem | undefined} */
     let problem;
+    /** @type {(() => void) | undefined} set while this event stream waits for a WebSocket that works */
+    let withdraw;
+
+    const awaitSocket = () => {
+      if (bySocket || transport || !hasSockets || lacksRoute(true)) return;
+      withdraw ??= crowd.probe.add({
+        address: () => addressOf(url, stream, 'subscribe', { wait: query.wait }),
+        move() {
+          disconnect();
+          failures = 0;
+          inTurn(connect, 0);
+        },
+      });
+    };
 
     /** @type {(message: any, chars: number) => void} */
     const receive = (message, chars) => {
@@ -113,13 +142,23 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
       if (message.type === 'finished') disconnect();
       if (message.type === 'error') problem = message;
       else renewing = false;
-      if (message.type === 'waiting') failures = 0;
+      if (message.type === 'waiting') {
+        failures = 0;
+        awaitSocket();
+      }
+      if (message.type === 'caught_up') {
+        needsBytes = false;
+        silence.noteCaughtUp();
+        awaitSocket();
+      }
       if (message.type === 'hello') {
         if (message.stream !== name && stream.includes?.('/')) return end(renamed(stream, message.stream));
         failures = 0;
         greeted = true;
+        hasWarned = false;
         stopWaiting();
         socketsWork ||= bySocket;
+        if (!needsBytes) awaitSocket();
       }
       inTurn(() => deliver(message), chars);
       if (backlog.chars > BACKLOG_CHARS_MAX) {
@@ -128,10 +167,11 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
       }
     };
 
-    /** @param {Api.Problem} [failure] */
-    const lost = failure => {
+    /** @type {(failure?: Api.Problem, socketFellSilent?: boolean) => void} */
+    const lost = (failure, socketFellSilent) => {
       if (closed) return;
       disconnect();
+      needsBytes ||= socketFellSilent ?? silence.socketFellSilent;
       inTurn(() => reconnect(problem ?? failure), 0);
     };
 
@@ -141,16 +181,17 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
         const timer = setTimeout(lost, 0, obstacle);
         return () => clearTimeout(timer);
       }
-      const own = openConnection(bySocket, address, crowd.token, text => {
-        silence.heard();
-        receive(parse(text), text.length);
-      }, failure => {
-        if ((problem ?? failure)?.status === 401) own.discardToken?.();
-        lost(failure);
+      const own = openConnection(bySocket, address, crowd.token, {
+        heard: () => watch.heard(),
+        receive: text => receive(parse(text), text.length),
+        lost(failure) {
+          if ((problem ?? failure)?.status === 401) own.discardToken?.();
+          lost(failure);
+        },
       });
-      const silence = watchSilence(bySocket, lost);
+      const watch = silence.begin(bySocket, lost);
       return () => {
-        silence.stop();
+        watch.stop();
         own.cut();
       };
     };
@@ -159,6 +200,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     const cut = crowd.join(bySocket, { stream: name, query, address, receive, lost, refused }) ?? connectAlone();
     disconnect = () => {
       disconnect = () => {};
+      withdraw?.();
       cut();
     };
   }
@@ -217,8 +259,16 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     }
     const lookMs = wasAbsent ? LOOK_MS : 0;
     wasAbsent ||= awaited;
-    const timer = setTimeout(connect, awaited ? lookMs : problem?.retry_after_ms ?? pauseMs(failures++));
-    disconnect = () => clearTimeout(timer);
+    const resume = () => {
+      disconnect();
+      connect();
+    };
+    const timer = setTimeout(resume, awaited ? lookMs : problem?.retry_after_ms ?? pauseMs(failures++));
+    const stopListening = whenOnline(resume);
+    disconnect = () => {
+      clearTimeout(timer);
+      stopListening();
+    };
     tell(onState, 'waiting', problem);
   }
 

@@ -3,9 +3,8 @@ import { sendBatch } from './batches.js';
 import { Call } from './calls.js';
 import { routesOf } from './routes.js';
 
-/** Limits of a request that several calls share. */
+/** Limit of a request that several calls share. */
 const BATCH_EVENTS_MAX = 1_000;
-const BATCH_BYTES_MAX = 1_000_000;
 /** Streams whose last cursor is remembered while nothing is written to them. */
 const IDLE_LANES_MAX = 10_000;
 
@@ -71,6 +70,18 @@ export class Lane {
     this.#waiting = this.#waiting.filter(step => !(step instanceof Call) || step.isOpen);
   }
 
+  /**
+   * Keeps the time of an upload out of the default deadline. Otherwise a large body on a dead connection would get no second try.
+   *
+   * @param {Call[]} calls of the request that has timed out
+   * @param {number} ms
+   */
+  allowForUpload(calls, ms) {
+    for (const step of [...calls, ...this.#waiting]) {
+      if (step instanceof Call && step.options.deadlineMs === undefined) step.until += ms;
+    }
+  }
+
   async #drain() {
     if (!idleLanes.delete(this)) this.routes.lanes.set(this.#name, this);
     this.#isBusy = true;
@@ -98,7 +109,7 @@ export class Lane {
    * @param {Call} first
    * @returns {Call[]} that call and the next ones that fit its request, which leave the queue
    */
-  batchFrom(first, eventsMax = BATCH_EVENTS_MAX, bytesMax = BATCH_BYTES_MAX) {
+  batchFrom(first, eventsMax = BATCH_EVENTS_MAX, bytesMax = this.routes.size.bytesMax) {
     const calls = [first];
     if (this.#waiting.length === 0) return calls;
     let events = first.payload.lines;

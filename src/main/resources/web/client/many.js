@@ -1,13 +1,14 @@
 // Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
-import { mayHaveStored, noAcknowledgement, SLOW_BYTES_PER_MS } from './batches.js';
+import { mayHaveStored, noAcknowledgement } from './batches.js';
 import { asError, Call } from './calls.js';
+import { isTimeout, mayPass, TIMES, tryMs } from './network.js';
 import { checkTimeLimit, refuseUnknown, withoutNulls } from './options.js';
 import { errorOfPart } from './parts.js';
 import { ENVELOPES, jsonOf } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
-import { ANSWER_MS, ask, streamsAddress } from './requests.js';
-import { lastMessageOf, mayPass, pauseMs, sleep } from './retries.js';
+import { ask, streamsAddress } from './requests.js';
+import { lastMessageOf, pauseMs, sleep } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -77,19 +78,20 @@ function bodyOfParts(parts) {
  */
 async function sendParts(address, parts, call, producer) {
   const headers = { 'Content-Type': ENVELOPES, 'Producer-Id': producer.id, 'Producer-Epoch': `${producer.epoch++}`, 'Producer-Seq': '0' };
-  for (let open = parts, failures = 0; open.length > 0 && call.isOpen; failures++) {
+  for (let open = parts, failures = 0, timeouts = 0; open.length > 0 && call.isOpen; failures++) {
     const body = open.length === parts.length ? call.payload.body : bodyOfParts(open);
     // The server begins parts for as long as an ordinary append may take.
-    const until = performance.now() + 2 * ANSWER_MS + call.bytes / SLOW_BYTES_PER_MS;
+    const until = performance.now() + TIMES.answer + tryMs(call.bytes, timeouts);
     call.stored = 'unknown';
-    const askedMs = await tryParts(open, () => ask(address, call.options, { method: 'POST', headers, body, until }));
+    const askedMs = await tryParts(address, open, () => ask(address, call.options, { method: 'POST', headers, body, until }));
     call.stored = 'no';
+    if (isTimeout(open[0].failure) && timeouts++ === 0 && call.options.deadlineMs === undefined) call.until += tryMs(call.bytes) - tryMs(0);
     open = open.filter(part => !part.appended && mayPass(part.failure));
     const pause = Math.min(askedMs, Math.max(0, call.until - Date.now()) / 2) + pauseMs(failures) / 5;
     if (open.length === 0 || !(Date.now() + pause < call.until)) break;
     await sleep(pause);
     // A page may have slept for longer than the server remembers.
-    if (Date.now() > call.until + ANSWER_MS) break;
+    if (Date.now() > call.until + TIMES.answer) break;
   }
   if (call.isOpen) settleParts(parts, call);
 }
@@ -97,20 +99,21 @@ async function sendParts(address, parts, call, producer) {
 /**
  * Notes the outcome of one try in each part.
  *
+ * @param {URL} address
  * @param {Part[]} parts
  * @param {() => Promise<WholeResponse>} post
  * @returns {Promise<number>} the pause that the server asks for, in milliseconds
  */
-async function tryParts(parts, post) {
+async function tryParts(address, parts, post) {
   /** @type {any} */
   let response;
   try {
-    response = await outcomesIn(await post(), parts.length);
+    response = await outcomesIn(await post(), address, parts.length);
   } catch (failure) {
     response = failure;
   }
   const hasOutcomes = response.streams?.length === parts.length;
-  if (!hasOutcomes && response.status === 404) {
+  if (!hasOutcomes && response.status === 404 && !response.retryable) {
     response.message += "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the option 'url'";
   }
   const refused = response.line && parts.flatMap(({ stream, lines }) => lines.map((_, at) => `at index ${at} for '${stream}'`))[response.line - 1];
@@ -129,13 +132,14 @@ async function tryParts(parts, post) {
 
 /**
  * @param {WholeResponse} answer with a status of success, which alone proves nothing
+ * @param {URL} address
  * @param {number} count of the parts that were sent
  * @returns {Promise<{streams: Api.AppendedTo[]}>}
  */
-async function outcomesIn(answer, count) {
+async function outcomesIn(answer, address, count) {
   const fields = /json/.test(answer.headers.get('Content-Type') ?? '') ? await answer.json() : undefined;
   if (fields?.streams?.length === count && fields.streams.every((/** @type {any} */ part) => typeof part?.last === 'string')) return fields;
-  throw noAcknowledgement(answer, 'unknown');
+  throw noAcknowledgement(answer, address, 'unknown');
 }
 
 /**

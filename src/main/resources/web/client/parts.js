@@ -1,8 +1,9 @@
 // The form of a request that several streams share. A part has the very bytes that its stream's own route would get, under a head line,
 // so the server recognizes a retry on either route.
-import { isAcknowledgement, noAcknowledgement, SLOW_BYTES_PER_MS } from './batches.js';
+import { isAcknowledgement, noAcknowledgement } from './batches.js';
 import { asError } from './calls.js';
-import { ANSWER_MS, ask, streamsAddress } from './requests.js';
+import { tryMs } from './network.js';
+import { ask, streamsAddress } from './requests.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -37,13 +38,13 @@ export async function postParts(parts, { url, token, useFetch, finishAfterIdle, 
   const body = parts.every(part => typeof part.body === 'string')
     ? parts.map(part => `${part.head}\n${part.body}\n`).join('')
     : new Blob(parts.flatMap(part => [`${part.head}\n`, part.body, '\n']));
-  const until = performance.now() + ANSWER_MS + parts.reduce((sum, part) => sum + part.bytes, 0) / SLOW_BYTES_PER_MS;
+  const until = performance.now() + tryMs(parts.reduce((sum, part) => sum + part.head.length + part.bytes, 0));
   const headers = { 'Content-Type': 'application/vnd.tidemark.parts' };
   try {
     const answer = await ask(address, { token, useFetch }, { method: 'POST', headers, body, until });
     const entries = /json/.test(answer.headers.get('Content-Type') ?? '') ? (await answer.json())?.streams : undefined;
     if (!Array.isArray(entries) || entries.length !== parts.length || !entries.every(entry => entry?.problem || isAcknowledgement(entry))) {
-      throw noAcknowledgement(answer, 'unknown');
+      throw noAcknowledgement(answer, address, 'unknown');
     }
     return { answer, outcomes: entries.map(entry => (entry.problem ? errorOfPart(entry.problem) : entry)) };
   } catch (failure) {

@@ -9,13 +9,19 @@ const NOT_FOR_JSON = /^(ArrayBuffer|Blob|File|Error|DOMException|Map|Set|Promise
 /** A value is searched deeply only if its JSON has a sign of those types, of bytes, or of NaN. */
 const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"|null/;
 const SEARCH_DEPTH = 4;
+/** The server splits, decodes or refuses a body of these types, so an envelope would store something else. */
+const NOT_PLAIN_BYTES = /^\s*(text|multipart)\/|json|charset|x-www-form-urlencoded/i;
+/** For a larger event, Base64 costs more than a request of its own. */
+const JOINED_BYTES_MAX = 16 << 10;
+const ENVELOPE_CHARS = 36;
 
 /**
  * @typedef {object} Payload
  * @property {string} type media type of the body
  * @property {string | Blob} body
  * @property {number} [events] their number, unless that is 1
- * @property {number} lines the number of events if the body can be joined with others as NDJSON, else 0
+ * @property {number} lines the number of events if the body can be joined with others as lines, else 0
+ * @property {Uint8Array} [binary] the bytes of an event that joins others as an envelope
  */
 
 /**
@@ -26,7 +32,28 @@ const SEARCH_DEPTH = 4;
 export function payloadOfOne(value, contentType) {
   if (contentType === undefined) return { type: 'application/json', body: jsonOf(value, 'the value'), lines: 1 };
   if (!/^[!-~][ -~]*$/.test(contentType)) throw unusable("the option 'contentType' isn't a media type such as text/plain");
-  return { type: contentType, body: value instanceof Blob ? value : new Blob([exactBytes(value)]), lines: 0 };
+  const binary = value instanceof Blob ? (value.size === 0 ? new Uint8Array() : undefined) : exactBytes(value);
+  const body = binary ? new Blob([binary]) : /** @type {Blob} */ (value);
+  if (!binary || binary.length > JOINED_BYTES_MAX || NOT_PLAIN_BYTES.test(contentType)) return { type: contentType, body, lines: 0 };
+  // The server refuses an empty body.
+  return binary.length > 0 ? { type: contentType, body, lines: 1, binary } : { type: ENVELOPES, body: envelopeOf(binary, contentType), lines: 1, binary };
+}
+
+/**
+ * @param {Payload} payload one that can be joined
+ * @returns {string} its part of a joined body
+ */
+export function lineOf({ type, body, binary }) {
+  return typeof body === 'string' ? body : envelopeOf(binary, type);
+}
+
+/**
+ * @param {Payload} payload
+ * @returns {number} about the bytes that it takes in a request
+ */
+export function sizeOf({ type, body, binary }) {
+  if (typeof body === 'string') return body.length;
+  return binary ? Math.ceil(body.size * 4 / 3) + type.length + ENVELOPE_CHARS : body.size;
 }
 
 /**

@@ -1,9 +1,11 @@
 // Reads stored events: the newest ones, or a range.
 import { parse, parsePage } from './messages.js';
+import { TIMES } from './network.js';
 import { refuseUnknown, withoutNulls } from './options.js';
+import { NDJSON } from './payloads.js';
 import { errorOf, unusable } from './problems.js';
-import { addressOf, ask, askForText } from './requests.js';
-import { retrying } from './retries.js';
+import { addressOf, askForText } from './requests.js';
+import { reading } from './retries.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -14,19 +16,29 @@ const PAGE_EVENTS = 1_000;
 const PAGE_MS = 110_000;
 
 /** @type {typeof Api.tail} */
-export async function tail(stream, n, options) {
-  const { url, token, useFetch, view, filter, before, signal } = withoutNulls(options);
+export async function tail(stream, n, given) {
+  const options = withoutNulls(given);
+  const { url, view, filter, before, signal } = options;
   n ??= 10;
   const address = before
     ? addressOf(url, stream, 'events', { order: 'desc', before, limit: n, on_gap: 'continue', view, filter })
     : addressOf(url, stream, 'tail', { n, view, filter });
-  const answer = await ask(address, { token, useFetch }, { headers: { Accept: 'application/x-ndjson' }, signal });
-  const lines = (await answer.text()).trimEnd().split('\n').map(parse);
-  const { type, ...end } = lines.pop();
-  if (type !== 'end') throw Object.assign(new Error(end.detail ?? 'the answer was cut off'), type === 'error' && end);
+  const ask = async (/** @type {number} */ silenceMs) => linesOfTail(await askForText(address, options, { accept: NDJSON, silenceMs, signal }));
+  const { lines, end } = await reading(ask, Infinity, options, 0);
   if (!before) return { events: lines, ...end };
   const gaps = lines.reverse().filter(line => line.type === 'gap');
   return { events: lines.filter(line => !line.type), ...end, complete: end.complete && gaps.length === 0, next: null, gaps };
+}
+
+/**
+ * @param {string} text
+ * @returns {{lines: any[], end: any}} throws unless the last line is the end
+ */
+function linesOfTail(text) {
+  const lines = text.trimEnd().split('\n').map(parse);
+  const { type, ...end } = lines.pop();
+  if (type !== 'end') throw Object.assign(new Error(end.detail ?? 'the answer was cut off'), type === 'error' && end);
+  return { lines, end };
 }
 
 /**
@@ -46,7 +58,8 @@ export async function* read(stream, given) {
   const descends = order === 'desc';
   for (let left = limit; left > 0;) {
     const address = addressOf(url, stream, 'events', { ...query, on_gap: 'continue', limit: Math.min(left, PAGE_EVENTS) });
-    const page = await retrying(async () => wholePage(stream, await askForText(address, options, { waitMs: PAGE_MS, signal })), options);
+    const ask = async (/** @type {number} */ silenceMs) => wholePage(stream, await askForText(address, options, { silenceMs, signal }));
+    const page = await reading(ask, TIMES.answer + PAGE_MS, options);
     for (const item of inReadingOrder(page, descends)) {
       signal?.throwIfAborted();
       if ('reason' in item) {

@@ -1,21 +1,26 @@
 // Addresses, and single HTTP requests.
-import { fetchUnlessStuck } from './connections.js';
+import { fetchUnlessStuck, sweepIdleConnections } from './connections.js';
 import { dispatcherFor, dispatchWhole, noteReached } from './dispatch.js';
-import { unusable } from './problems.js';
+import { isBadHandshake, isKnown, isOutage, isTidemarks, isTimeout, noteKnown, TIMES } from './network.js';
+import { warnOnce } from './options.js';
+import { isAbsence, unusable } from './problems.js';
 import { tokenFrom } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
 
+/** This script's address. Bundlers leave it empty, or take a `new URL` around it for an import. */
+const SCRIPT = `${import.meta.url}`.replace(/[?#].*/, '');
 /** The server that this script came from. A copy that comes from elsewhere needs the option `url`. */
-const HOME = import.meta.url.startsWith('http') ? new URL('.', import.meta.url).href : undefined;
+const HOME = SCRIPT.startsWith('http') ? SCRIPT.replace(/[^/]*$/, '') : undefined;
+const IS_BUNDLED = !/\/tidemark\.m?js$/.test(SCRIPT) || SCRIPT.includes('/node_modules/');
 const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
 
-/** One try waits this long for its response, and longer by the time that the request is meant to take. */
-export const ANSWER_MS = 10_000;
-
 /** @typedef {Omit<RequestInit, 'headers'> & {headers?: Record<string, string>}} PlainRequest */
-/** @typedef {PlainRequest & {until?: number}} TimedRequest `until` is a time of `performance.now()`, in place of a signal */
+/**
+ * @typedef {PlainRequest & {until?: number, heard?: () => void}} TimedRequest `until` is a time of `performance.now()`, in place of a signal.
+ *   `heard` is told of the bytes that arrive before `ask` resolves
+ */
 /** @typedef {{token?: Api.Token | null, useFetch?: boolean | null}} Access The options that each request needs. */
 
 /**
@@ -24,11 +29,14 @@ export const ANSWER_MS = 10_000;
  * @param {Record<string, unknown>} [query]
  * @returns {URL}
  */
-export function streamsAddress(url = HOME, below, query) {
+export function streamsAddress(url, below, query) {
+  if (url === undefined && HOME && IS_BUNDLED) warnOnce(`the option 'url' is missing, so requests go to ${HOME}, where this script came from`);
+  url = url === undefined ? HOME : url;
   if (!url) throw new TypeError("the option 'url' is missing: the address of the server");
   let address;
   try {
-    address = new URL(`v1/streams${below}`, url.endsWith('/') ? url : url + '/');
+    const base = /^\.{0,2}\//.test(url) ? new URL(url, globalThis.location?.href).href : url;
+    address = new URL(`v1/streams${below}`, base.endsWith('/') ? base : base + '/');
   } catch {
     // The original error may quote a password.
     throw unusable(NO_URL);
@@ -90,27 +98,49 @@ async function askWithRenewal(token, once) {
 }
 
 /**
- * Sends a request with a time limit, and reads the whole response.
+ * Sends a request, and reads the whole response. Fails if no byte comes for too long.
  *
  * @param {URL} address
  * @param {Access} access
- * @param {{method?: string, body?: object, waitMs?: number, signal?: AbortSignal}} request `waitMs` lengthens the limit
+ * @param {{method?: string, accept?: string, body?: object, waitMs?: number, silenceMs?: number, signal?: AbortSignal}} request
+ *   `waitMs` lengthens the usual limit, and `silenceMs` replaces it
  * @returns {Promise<string>}
  */
-export async function askForText(address, access, { method, body, waitMs = 0, signal }) {
+export async function askForText(address, access, { method, accept, body, waitMs = 0, silenceMs = TIMES.answer + waitMs, signal }) {
   const abort = new AbortController();
   const stop = () => abort.abort(signal?.reason);
   signal?.throwIfAborted();
   signal?.addEventListener('abort', stop);
-  const giveUp = () => abort.abort(new Error(`no answer in time from ${address.origin}`, { cause: new DOMException('timed out', 'TimeoutError') }));
-  const timer = setTimeout(giveUp, ANSWER_MS + waitMs);
+  let hasHeard = false;
+  const heard = () => { hasHeard = true; };
+  const look = () => {
+    if (!hasHeard) return abort.abort(new Error(`no answer in time from ${address.origin}`, { cause: new DOMException('timed out', 'TimeoutError') }));
+    hasHeard = false;
+    timer = setTimeout(look, silenceMs);
+  };
+  const json = body && JSON.stringify(body);
+  const headers = { ...(accept && { Accept: accept }), ...(json && { 'Content-Type': 'application/json' }) };
+  let timer = silenceMs < Infinity ? setTimeout(look, silenceMs + (json?.length ?? 0) * TIMES.slowByte) : undefined;
   try {
-    const content = body && { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
-    return await (await ask(address, access, { method, ...content, signal: abort.signal })).text();
+    return await textOf(await ask(address, access, { method, headers, body: json, signal: abort.signal, heard }), heard);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', stop);
   }
+}
+
+/**
+ * @param {WholeResponse & {body?: ReadableStream<Uint8Array> | null}} answer
+ * @param {() => void} heard
+ * @returns {Promise<string>}
+ */
+async function textOf(answer, heard) {
+  const reader = answer.body?.getReader?.();
+  if (!reader) return answer.text();
+  const decoder = new TextDecoder();
+  let text = '';
+  for (let piece; !(piece = await reader.read()).done; heard()) text += decoder.decode(piece.value, { stream: true });
+  return text + decoder.decode();
 }
 
 /**
@@ -120,7 +150,7 @@ export async function askForText(address, access, { method, body, waitMs = 0, si
  * @param {TimedRequest} request
  * @returns {Promise<WholeResponse>}
  */
-async function askOnce(address, token, useFetch, { method, headers: given, body, signal, keepalive, until }) {
+async function askOnce(address, token, useFetch, { method, headers: given, body, signal, keepalive, until, heard }) {
   if (useFetch !== undefined && typeof useFetch !== 'boolean') throw unusable("the option 'useFetch' must be true or false");
   // fetch refuses these with the same error as a broken connection.
   if (!/^https?:$/.test(address.protocol)) throw unusable(NO_URL);
@@ -135,13 +165,38 @@ async function askOnce(address, token, useFetch, { method, headers: given, body,
   const request = { method, headers, body, signal, keepalive };
   const limitMs = until === undefined ? undefined : Math.max(0, Math.ceil(until - performance.now()));
   const dispatcher = dispatcherFor(address, useFetch);
-  const answer = await (dispatcher ? dispatchWhole(dispatcher, address, request, limitMs) : fetchWithin(address, request, limitMs));
-  if (answer.ok) return answer;
-  const problem = { status: answer.status, ...await answer.json().catch(() => ({})) };
+  let answer;
+  try {
+    answer = await (dispatcher ? dispatchWhole(dispatcher, address, request, limitMs, heard) : fetchWithin(address, request, limitMs));
+  } catch (/** @type {any} */ failure) {
+    if (isTimeout(failure)) sweepIdleConnections(address);
+    if (isBadHandshake(failure) && failure.cause) failure.message += `: ${failure.cause.message}`;
+    throw failure;
+  }
+  if (!answer.ok) throw await refusalIn(answer, address, method);
+  if (!answer.redirected && !isKnown(address) && /json|event-stream/.test(answer.headers.get('Content-Type') ?? '')) noteKnown(address);
+  return answer;
+}
+
+/**
+ * @param {WholeResponse} answer that isn't a success
+ * @param {URL} address
+ * @param {string | undefined} method
+ * @returns {Promise<Error>}
+ */
+async function refusalIn(answer, address, method) {
+  const problem = { ...await answer.json().catch(() => ({})), status: answer.status };
   if (problem.type) problem.problem ??= problem.type;
+  if (isTidemarks(problem) && !answer.redirected) {
+    // An older server's 404 for a route is no response of that route.
+    if (answer.status !== 404 || isAbsence(problem)) noteKnown(address);
+  } else if (isKnown(address) && (isTidemarks(problem) ? answer.status === 405 : answer.redirected || isOutage(answer.status))) {
+    // A redirect turns a POST into a GET, which the server refuses with 405.
+    problem.retryable = true;
+  }
   const seconds = Number(answer.headers.get('Retry-After'));
   if (seconds > 0 && method === 'POST') problem.retry_after_ms ??= seconds * 1_000;
-  throw Object.assign(new Error((problem.detail ?? `status ${answer.status} of ${address}`) + redirectOf(answer)), problem);
+  return Object.assign(new Error((problem.detail ?? `status ${answer.status} of ${address}`) + redirectOf(answer)), problem);
 }
 
 /**

@@ -1,4 +1,5 @@
 // When to try again.
+import { isTidemarks, isTimeout, mayPass, TIMES } from './network.js';
 
 const FIRST_PAUSE_MS = 250;
 const LAST_PAUSE_MS = 10_000;
@@ -8,20 +9,11 @@ export const LOOK_MS = 1_000;
 export const DEADLINE_MS = 30_000;
 
 /**
- * @param {any} failure of one try: a problem of the server, a status of a proxy, or an error of the network
- * @returns {boolean} true if a later try can succeed
- */
-export function mayPass(failure) {
-  return !failure.full && (failure.retryable ?? (!failure.status || [408, 429, 502, 503, 504].includes(failure.status)));
-}
-
-/**
  * @param {any} failure of the last try of a call
  * @returns {string} its message, with advice if the try got no response in time
  */
 export function lastMessageOf(failure) {
-  const isTimeout = [failure.name, failure.cause?.name].includes('TimeoutError');
-  return failure.message + (isTimeout ? "; the option 'deadlineMs' limits the retries" : '');
+  return failure.message + (isTimeout(failure) ? "; the option 'deadlineMs' limits the retries" : '');
 }
 
 /**
@@ -72,4 +64,26 @@ export async function retrying(call, { deadlineMs = DEADLINE_MS, signal }) {
       await sleep(pause, signal);
     }
   }
+}
+
+/**
+ * Like `retrying`, for a read that the server may take long for. The first try is short, and is repeated if Tidemark hasn't responded.
+ *
+ * @template T
+ * @param {(silenceMs: number) => Promise<T>} call gets the time that it may wait for a byte
+ * @param {number} patientMs that time for a later try
+ * @param {{deadlineMs?: number, signal?: AbortSignal}} options
+ * @param {number} [usualDeadlineMs]
+ * @returns {Promise<T>}
+ */
+export async function reading(call, patientMs, { deadlineMs, signal }, usualDeadlineMs = DEADLINE_MS) {
+  if (deadlineMs !== undefined && deadlineMs <= TIMES.firstRead) return retrying(() => call(patientMs), { deadlineMs, signal });
+  const until = Date.now() + (deadlineMs ?? usualDeadlineMs);
+  try {
+    return await call(Math.min(TIMES.firstRead, patientMs));
+  } catch (/** @type {any} */ failure) {
+    if (signal?.aborted || !mayPass(failure) || (isTidemarks(failure) && Date.now() >= until)) throw failure;
+  }
+  await sleep(pauseMs(0) / 5, signal);
+  return retrying(() => call(patientMs), { deadlineMs: until - Date.now(), signal });
 }

@@ -1,9 +1,9 @@
 // Chooses the route of each batch: its stream's own, or a request that the batches of several streams share.
 import { bodyOfBatch, handOut, mayHaveStored, sendBatch } from './batches.js';
+import { BatchSize, mayPass } from './network.js';
 import { partOf, postParts } from './parts.js';
 import { newProducer, REQUESTS_MAX, spareProducers } from './producers.js';
 import { streamsAddress } from './requests.js';
-import { mayPass } from './retries.js';
 
 /** @import { Call } from './calls.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -56,6 +56,7 @@ export class Routes {
   withSpare = spareProducers();
   /** @type {Map<string, Lane>} the busy and the remembered ones, by their stream's normalized name */
   lanes = new Map();
+  size = new BatchSize();
   #own = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
   #shared = { underWay: 0, waiting: /** @type {Turn[]} */ ([]) };
   #partsUnderWay = 0;
@@ -140,12 +141,12 @@ export class Routes {
     let [events, bytes] = [0, 0];
     for (const turn of turns) {
       const { lane, first, done } = turn;
-      const fits = events + first.events <= SHARED_EVENTS_MAX && bytes + PART_BYTES_MAX <= SHARED_BYTES_MAX;
+      const fits = events + first.events <= SHARED_EVENTS_MAX && bytes + PART_BYTES_MAX <= SHARED_BYTES_MAX && bytes < this.size.bytesMax;
       if (taken.length > 0 && !(fits && first.hasOptionsOf(taken[0].first))) {
         passed.push(turn);
         continue;
       }
-      const calls = lane.batchFrom(first, SHARED_EVENTS_MAX - events, PART_BYTES_MAX).filter(call => call.isOpen);
+      const calls = lane.batchFrom(first, SHARED_EVENTS_MAX - events, Math.min(PART_BYTES_MAX, this.size.bytesMax)).filter(call => call.isOpen);
       if (calls.length === 0) {
         done();
         continue;
@@ -169,7 +170,10 @@ export class Routes {
     this.#shared.underWay++;
     this.#partsUnderWay += turns.length;
     const ids = turns.some(turn => turn.tried.calls.length > 1);
+    const bytes = turns.reduce((sum, { part }) => sum + part.head.length + part.bytes, 0);
+    const began = performance.now();
     await postParts(turns.map(turn => turn.part), turns[0].first.options, ids).then(({ answer, outcomes }) => {
+      this.size.carried(bytes, performance.now() - began);
       this.noteSupport(answer);
       turns.forEach((turn, at) => {
         const outcome = outcomes[at];
@@ -178,6 +182,7 @@ export class Routes {
         turn.done();
       });
     }, failure => {
+      this.size.failed(bytes, failure);
       if (![401, 408, 429].includes(failure.status)) {
         if (!mayPass(failure)) this.#refusedUntil = Date.now() + REFUSED_MS;
         this.noteSupport(undefined);

@@ -1,8 +1,10 @@
 // One connection to /v1/subscribe. To each of its followers it looks like a connection of their own.
 import { parse, parsePage } from './messages.js';
+import { isKnown, isTidemarks } from './network.js';
 import { unusable } from './problems.js';
+import { SilenceWatch } from './silence.js';
 import { tokenFrom } from './tokens.js';
-import { openConnection, watchSilence } from './transports.js';
+import { openConnection } from './transports.js';
 
 export const STREAMS_MAX = 1_000;
 /** Least time between two connections. */
@@ -20,7 +22,7 @@ const NOT_OF_THE_ROUTE = [401, 408, 429, 431, 502, 503, 504];
  * @property {Record<string, unknown>} query
  * @property {URL} address the stream's own route
  * @property {(message: any, chars: number) => void} receive
- * @property {(failure?: any) => void} lost
+ * @property {(failure?: any, socketFellSilent?: boolean) => void} lost
  * @property {() => void} refused the server or a proxy lacks the shared route
  */
 
@@ -77,6 +79,7 @@ export class SharedConnection {
   #timer;
   #openedMs = -Infinity;
   #doubtsLeft = 0;
+  #silence = new SilenceWatch();
   #crowd;
 
   /**
@@ -168,12 +171,9 @@ export class SharedConnection {
   #open(address, receive, lost, talk) {
     this.#disconnect();
     this.#openedMs = performance.now();
-    const silence = watchSilence(this.bySocket, lost);
+    const silence = this.#silence.begin(this.bySocket, lost);
     try {
-      const { cut, discardToken } = openConnection(this.bySocket, new URL(address), this.#crowd.token, text => {
-        silence.heard();
-        receive(text);
-      }, lost, talk);
+      const { cut, discardToken } = openConnection(this.bySocket, new URL(address), this.#crowd.token, { receive, lost, heard: silence.heard, talk });
       this.#discardToken = discardToken;
       this.#cut = () => {
         silence.stop();
@@ -218,7 +218,9 @@ export class SharedConnection {
   #tryOwnRoute() {
     const [{ follower }] = this.#places.values();
     const works = () => this.#connect(true);
-    this.#open(follower.address, works, failure => (failure?.status < 500 ? works() : this.#lose(failure)));
+    const isRefusal = (/** @type {any} */ failure) => (
+      failure?.status < 500 && (isTidemarks(failure) || !(isKnown(follower.address) || isKnown(this.#crowd.address))));
+    this.#open(follower.address, works, failure => (isRefusal(failure) ? works() : this.#lose(failure)));
   }
 
   /**
@@ -255,7 +257,7 @@ export class SharedConnection {
   /** @param {any} failure */
   #lose(failure) {
     if (failure?.status === 401) this.#discardToken?.();
-    this.#dropAll().forEach(follower => follower.lost(failure));
+    this.#dropAll().forEach(follower => follower.lost(failure, this.#silence.socketFellSilent));
   }
 
   #refuse() {

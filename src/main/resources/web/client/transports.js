@@ -1,13 +1,11 @@
 // The two ways to follow a stream.
-import { askedEventStreams, eventStreams, noConnection, webSockets } from './connections.js';
+import { askedEventStreams, eventStreams, webSockets } from './connections.js';
+import { noteKnown } from './network.js';
 import { unusable } from './problems.js';
 import { ask } from './requests.js';
 import { tokenFrom } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
-
-/** The server writes at least every 15 seconds. A connection that is silent for longer than this is dead. */
-const SILENCE_MS = 20_000;
 
 /**
  * @typedef {object} Talk the client's side of a shared connection
@@ -16,12 +14,18 @@ const SILENCE_MS = 20_000;
  */
 
 /**
+ * @typedef {object} Listener
+ * @property {(text: string) => void} receive gets the text of every message
+ * @property {(failure?: any) => void} lost called once the connection has ended, unless it was cut
+ * @property {() => void} [heard] told of all bytes that the transport shows
+ * @property {Talk} [talk]
+ */
+
+/**
  * @callback Transport
  * @param {URL} address
  * @param {string | undefined} token
- * @param {(text: string) => void} receive gets the text of every message
- * @param {(failure?: any) => void} lost called once the connection has ended, unless it was cut
- * @param {Talk} [talk]
+ * @param {Listener} listener
  * @returns {() => void} cuts the connection
  */
 
@@ -31,48 +35,36 @@ const SILENCE_MS = 20_000;
  * @param {boolean} bySocket
  * @param {URL} address
  * @param {Api.Token | undefined} token
- * @param {(text: string) => void} receive
- * @param {(failure?: any) => void} lost
- * @param {Talk} [talk]
+ * @param {Listener} listener
  * @returns {{cut: () => void, discardToken?: () => void}}
  */
-export function openConnection(bySocket, address, token, receive, lost, talk) {
+export function openConnection(bySocket, address, token, listener) {
   const open = bySocket ? openSocket : openEventStream;
-  if (typeof token !== 'function') return { cut: open(address, token, receive, lost, talk) };
+  if (typeof token !== 'function') return { cut: open(address, token, listener) };
   const { text, discard } = tokenFrom(token);
   let isCut = false;
   let cut = () => { isCut = true; };
-  text.then(shown => { if (!isCut) cut = open(address, shown, receive, lost, talk); }).catch(failure => {
+  text.then(shown => { if (!isCut) cut = open(address, shown, listener); }).catch(failure => {
     discard();
     // The constructor of a WebSocket quotes a malformed token.
-    if (!isCut) lost(failure.name === 'SyntaxError' ? unusable("the option 'token' or 'url' doesn't suit a WebSocket") : failure);
+    if (!isCut) listener.lost(failure.name === 'SyntaxError' ? unusable("the option 'token' or 'url' doesn't suit a WebSocket") : failure);
   });
   return { cut: () => cut(), discardToken: discard };
 }
 
-/**
- * @param {boolean} bySocket
- * @param {(failure?: any) => void} lost called if `heard` isn't for too long
- */
-export function watchSilence(bySocket, lost) {
-  let heard = true;
-  let answered = false;
-  const watch = setInterval(() => {
-    if (!heard) lost(bySocket || answered || !globalThis.location ? undefined : noConnection("the server doesn't answer, or other tabs"));
-    heard = false;
-  }, SILENCE_MS);
-  return { heard: () => { heard = answered = true; }, stop: () => clearInterval(watch) };
-}
-
 /** @type {Transport} */
-function openSocket(address, token, receive, lost, talk) {
+function openSocket(address, token, { receive, lost, heard, talk }) {
   address.protocol = address.protocol.replace('http', 'ws');
   const socket = new WebSocket(address, token ? ['tidemark.v1', `bearer.${token}`] : ['tidemark.v1']);
   socket.onopen = () => {
     webSockets.add(address);
+    noteKnown(address);
     talk?.opened(message => socket.send(JSON.stringify(message)));
   };
-  socket.onmessage = ({ data }) => receive(data);
+  socket.onmessage = ({ data }) => {
+    heard?.();
+    receive(data);
+  };
   // Node.js 22 reports a refused handshake only as an error.
   socket.onclose = socket.onerror = () => lost();
   return () => {
@@ -87,7 +79,7 @@ function openSocket(address, token, receive, lost, talk) {
  *
  * @type {Transport}
  */
-function openEventStream(address, token, receive, lost, talk) {
+function openEventStream(address, token, { receive, lost, heard, talk }) {
   const abort = new AbortController();
   const read = async () => {
     askedEventStreams.add(address);
@@ -98,7 +90,9 @@ function openEventStream(address, token, receive, lost, talk) {
     const reader = /** @type {ReadableStream} */ (answer.body).pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
     for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-      const lines = (rest + piece.value).split('\n');
+      heard?.();
+      const lines = piece.value.split('\n');
+      lines[0] = rest + lines[0];
       rest = lines.pop() ?? '';
       for (const line of lines) {
         if (line.startsWith('data: ') && !abort.signal.aborted) receive(line.slice(6));

@@ -278,7 +278,8 @@ function newRow(message) {
   time.textContent = at === undefined ? (id ?? '') : Date.now() - at < DAY_MS ? clock(at) : dateTime(at);
   const text = document.createElement('span');
   text.className = 'across';
-  text.textContent = id ? visible(payload.slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
+  const type = isJson || /^text\//.test(message.content_type ?? 'text/') ? '' : `${message.content_type} `;
+  text.textContent = id ? visible((type + payload).slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
   node.append(time, text);
   return { node, id, cursor, provisional, message, unpainted: isJson ? text : null };
 }

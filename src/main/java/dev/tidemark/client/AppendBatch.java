@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.NetworkRules;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,12 +37,12 @@ final class AppendBatch {
         timed |= call.kind == AppendCall.Kind.TIMED_EVENTS;
     }
 
-    /** Adds the call if it fits. */
-    boolean takes(AppendCall call) {
+    /** Adds the call if it fits the limits of a batch, and the bytes that the line carries. */
+    boolean takes(AppendCall call, int lineBytesMax) {
         boolean fits = first.mayJoin()
                 && call.mayJoin()
                 && !last().endsBatch
-                && call.body.length <= BYTES_MAX - bytes
+                && call.body.length <= Math.min(BYTES_MAX, lineBytesMax) - bytes
                 && events + call.events
                         <= (timed || call.kind == AppendCall.Kind.TIMED_EVENTS ? TIMED_EVENTS_MAX : EVENTS_MAX);
         if (fits) {
@@ -71,6 +72,10 @@ final class AppendBatch {
         return events;
     }
 
+    int bytes() {
+        return bytes;
+    }
+
     byte[] body() {
         if (!isJoined()) {
             return first.body;
@@ -85,7 +90,8 @@ final class AppendBatch {
         // No earlier try can have stored a malformed body.
         boolean storedNothing = refusal.stored() == TidemarkException.Stored.NO
                 || refusal.type().equals("urn:tidemark:problem:bad_body");
-        if (!isJoined() || !storedNothing || !OF_THE_CONTENT.contains(refusal.status())) {
+        boolean mayHelp = OF_THE_CONTENT.contains(refusal.status()) || NetworkRules.isTooSlow(refusal.status(), bytes);
+        if (!isJoined() || !storedNothing || !mayHelp) {
             return false;
         }
         calls.get(calls.size() / 2 - 1).endsBatch = true;

@@ -112,7 +112,7 @@ final class CallQueue {
         while (!waiting.isEmpty()
                 && joins.test(first)
                 && joins.test(waiting.element())
-                && batch.takes(waiting.element())) {
+                && batch.takes(waiting.element(), resources.sharedRequests.size.bytesMax())) {
             waiting.remove();
         }
         return batch;

@@ -1,5 +1,6 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.NetworkRules;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -133,7 +134,7 @@ public final class Follow {
         return all;
     }
 
-    long silenceMsMax() {
-        return heartbeatSeconds * 2_000L + 5_000;
+    long silenceMsMax(NetworkRules rules) {
+        return rules.silenceMs(heartbeatSeconds);
     }
 }

@@ -1,8 +1,10 @@
 package dev.tidemark.client;
 
+import dev.tidemark.client.wire.NetworkRules;
 import dev.tidemark.client.wire.ServerSentEvents;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.ResponseInfo;
@@ -18,7 +20,6 @@ final class FollowConnection {
     /** Most renewals of a token in a row. One isn't enough, because a new token may expire during an outage, before its first use. */
     private static final int RENEWALS_MAX = 2;
 
-    private static final long HEAD_MS_MAX = 10_000;
     private static final int MESSAGE_BYTES_MAX = 256 << 20;
     /** Message of the JDK client when the thread that serves its connections is gone. */
     private static final String NO_SELECTOR = "selector manager closed";
@@ -32,7 +33,6 @@ final class FollowConnection {
     private final Http http;
     private final BooleanSupplier isClosed;
     private volatile @Nullable ResponseStream responseStream;
-    private boolean everGreeted;
     /** The number of 401s since the server last accepted a token. */
     private int refusals;
     /** The token of the current connection. */
@@ -58,7 +58,8 @@ final class FollowConnection {
     @Nullable
     TidemarkException once(HttpRequest.Builder request, long silenceMsMax, Receiver receiver) throws Exception {
         // The response's head comes with the first message, for which a busy server may take as long as for any other.
-        ResponseStream response = new ResponseStream(Math.max(HEAD_MS_MAX, silenceMsMax), silenceMsMax);
+        ResponseStream response =
+                new ResponseStream(Math.max(http.rules.response().toMillis(), silenceMsMax), silenceMsMax);
         responseStream = response;
         if (isClosed.getAsBoolean()) {
             return null;
@@ -71,7 +72,7 @@ final class FollowConnection {
         HttpClient client = http.client();
         var exchange = http.follow(client, token, request, response);
         try {
-            TidemarkException why = listen(response, receiver);
+            TidemarkException why = listen(client, request.build().uri(), response, receiver);
             if (why != null && why.type().equals(TidemarkException.CONNECTION_DEAD)) {
                 http.renew(client);
             }
@@ -82,12 +83,13 @@ final class FollowConnection {
         }
     }
 
-    private @Nullable TidemarkException listen(ResponseStream response, Receiver receiver) throws Exception {
+    private @Nullable TidemarkException listen(
+            HttpClient client, URI address, ResponseStream response, Receiver receiver) throws Exception {
         TidemarkException refused;
         try {
-            refused = refusal(response);
+            refused = refusal(address, response);
         } catch (IOException e) {
-            return broken(e);
+            return broken(client, e);
         }
         if (refused != null) {
             return unlessFinal(refused);
@@ -98,7 +100,7 @@ final class FollowConnection {
             try {
                 message = messages.next();
             } catch (IOException e) {
-                return broken(e);
+                return broken(client, e);
             }
             if (message == null) {
                 String what = "the connection to " + http + " was ended";
@@ -111,22 +113,22 @@ final class FollowConnection {
                 return unlessFinal(error);
             }
             refusals = 0;
-            everGreeted = true;
         }
         return null;
     }
 
     /** Waits for the response's head. Returns the failure if the response isn't an event stream, else null. */
-    private @Nullable TidemarkException refusal(ResponseStream response) throws IOException {
+    private @Nullable TidemarkException refusal(URI address, ResponseStream response) throws IOException {
         ResponseInfo head = response.head();
         if (head == null) {
             return null;
         }
         if (head.statusCode() != 200) {
-            return Http.refusal(head, response);
+            return http.refusal(address, head, response);
         }
         String contentType = head.headers().firstValue("Content-Type").orElse("");
         if (contentType.toLowerCase(Locale.ROOT).startsWith(Http.EVENT_STREAM)) {
+            http.responded(address);
             return null;
         }
         // The cause is usually a wrong address, which the user should see at once. But if Tidemark has responded here
@@ -136,7 +138,7 @@ final class FollowConnection {
                 TidemarkException.NOT_UNDERSTOOD,
                 "what answered at " + http + " isn't Tidemark: it sent "
                         + (contentType.isEmpty() ? "no content type" : contentType) + " instead of an event stream",
-                everGreeted,
+                http.hasResponded(address),
                 null);
     }
 
@@ -158,10 +160,10 @@ final class FollowConnection {
     }
 
     static boolean isTransient(TidemarkException error) {
-        return error.retryable() || error.status() >= 500 || error.status() == 408;
+        return error.retryable() || NetworkRules.isOutlasted(error.status());
     }
 
-    private TidemarkException broken(IOException e) {
+    private TidemarkException broken(HttpClient client, IOException e) {
         boolean silent = e instanceof SocketTimeoutException;
         if (silent
                 || e.getCause() instanceof Error
@@ -172,6 +174,6 @@ final class FollowConnection {
                     true,
                     e);
         }
-        return http.lost(e);
+        return http.lost(client, e);
     }
 }

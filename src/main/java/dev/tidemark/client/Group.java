@@ -133,7 +133,7 @@ public final class Group {
         try {
             var unused = call(request().DELETE(), Duration.ZERO);
         } catch (TidemarkException e) {
-            if (e.status() != 404) {
+            if (e.status() != 404 || !e.isTidemarks()) {
                 throw e;
             }
         }

@@ -50,13 +50,13 @@ public interface Handler {
     default void connected() throws Exception {}
 
     /**
-     * Reports a failed call that will be tried again. Status 404 means that the stream doesn't exist yet. By default other failures are
+     * Reports a failed call that will be tried again. Tidemark's own 404 means that the stream doesn't exist yet. By default other failures are
      * logged.
      *
      * @param retryIn time until the next try
      */
     default void disconnected(TidemarkException why, Duration retryIn) throws Exception {
-        if (why.status() != 404) {
+        if (why.status() != 404 || !why.isTidemarks()) {
             warn("a worker tries again: " + why.getMessage(), null);
         }
     }

@@ -1,6 +1,7 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.wire.Fetch;
+import dev.tidemark.client.wire.NetworkRules;
 import dev.tidemark.client.wire.SocketHttpClient;
 import dev.tidemark.client.wire.UserInfo;
 import java.io.IOException;
@@ -29,9 +30,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP API of one server: builds requests, makes single tries, and converts their failures to {@link TidemarkException}. Thread-safe. */
@@ -49,22 +53,39 @@ final class Http {
     private final URI standIn;
 
     final Credentials credentials;
+    final NetworkRules rules;
+    private final KnownRoutes known;
+    /** Counts failed connections to {@link #lookedUp}, so that the next try takes its next address. */
+    private final AtomicInteger addressTurn = new AtomicInteger();
+
+    private final IdleSweep sweep = new IdleSweep();
     private final boolean ownClient;
     private final AtomicReference<HttpClient> client;
     /** The transport of small calls; null if the JDK's client makes all calls. */
     private final @Nullable SocketHttpClient sockets;
 
     Http(URI base, Credentials credentials, @Nullable HttpClient client) {
-        this(base, credentials, client == null, client == null ? fresh() : client);
+        this(base, credentials, NetworkRules.USUAL, client);
     }
 
-    private Http(URI base, Credentials credentials, boolean ownClient, HttpClient client) {
-        this(base, credentials, ownClient, new AtomicReference<>(client), ownClient ? socketsLike(client) : null);
+    Http(URI base, Credentials credentials, NetworkRules rules, @Nullable HttpClient client) {
+        this(base, credentials, rules, client == null, client == null ? fresh() : client);
+    }
+
+    private Http(URI base, Credentials credentials, NetworkRules rules, boolean ownClient, HttpClient client) {
+        this(
+                base,
+                credentials,
+                rules,
+                ownClient,
+                new AtomicReference<>(client),
+                ownClient ? socketsLike(client) : null);
     }
 
     private Http(
             URI base,
             Credentials credentials,
+            NetworkRules rules,
             boolean ownClient,
             AtomicReference<HttpClient> client,
             @Nullable SocketHttpClient sockets) {
@@ -72,6 +93,8 @@ final class Http {
         lookedUp = hostWithUnderscore(base);
         standIn = lookedUp == null ? base : withHost(base, "localhost");
         this.credentials = credentials;
+        this.rules = rules;
+        known = new KnownRoutes(standIn);
         this.ownClient = ownClient;
         this.client = client;
         this.sockets = sockets;
@@ -79,7 +102,7 @@ final class Http {
 
     /** Returns the API of another node of the same cluster, with the same token and JDK client. */
     Http at(URI node) {
-        return new Http(node, credentials, ownClient, client, sockets);
+        return new Http(node, credentials, rules, ownClient, client, sockets);
     }
 
     /** Copies a request that was built for another node, and addresses the copy to this node. Neither node's URL may have a path prefix. */
@@ -106,13 +129,38 @@ final class Http {
     }
 
     /**
-     * Replaces the JDK client {@code dead}, unless that was done already. An {@link Error}, for example when memory is short, can end the
-     * thread that serves all connections of a JDK client. A client that the user supplied is never replaced.
+     * Replaces the JDK client {@code dead}, unless that was done already. After a timeout, its idle connections are probably dead too. And an {@link Error}, for
+     * example when memory is short, can end the thread that serves all its connections. A client that the user supplied is never replaced.
      */
     void renew(HttpClient dead) {
-        if (ownClient && client.get() == dead) {
+        if (dead instanceof SocketHttpClient own) {
+            own.closeIdle();
+        } else if (!ownClient) {
+            sweep.run(
+                    dead, URI.create(standIn + "/health/live"), rules.response().dividedBy(10));
+        } else if (client.get() == dead) {
             boolean unused = client.compareAndSet(dead, fresh());
         }
+    }
+
+    /** Changes to the sockets if the JDK's client couldn't connect to a name with several addresses, because that client tries only the first. */
+    private boolean changesToSockets(HttpClient failed, Throwable why) {
+        if (sockets == null
+                || failed == sockets
+                || lookedUp != null
+                || !isUnconnected(why)
+                || !throughProxy().isEmpty()) {
+            return false;
+        }
+        try {
+            if (InetAddress.getAllByName(base.getHost()).length == 1) {
+                return false;
+            }
+        } catch (UnknownHostException e) {
+            return false;
+        }
+        client.set(sockets);
+        return true;
     }
 
     // ---- addresses
@@ -137,7 +185,8 @@ final class Http {
             return request;
         }
         try {
-            String address = InetAddress.getByName(lookedUp).getHostAddress();
+            InetAddress[] all = InetAddress.getAllByName(lookedUp);
+            String address = all[Math.floorMod(addressTurn.get(), all.length)].getHostAddress();
             return HttpRequest.newBuilder(request, (name, value) -> true)
                     .uri(withHost(request.uri(), address.contains(":") ? "[" + address + "]" : address))
                     .build();
@@ -211,7 +260,34 @@ final class Http {
         if (response.statusCode() / 100 != 2) {
             throw refusal(response, response.body());
         }
+        checkSender(response);
         return response;
+    }
+
+    /** Notes that Tidemark has responded, or throws if a page has come in its place, such as a network's sign-in page. */
+    private void checkSender(HttpResponse<?> success) {
+        String type = success.headers().firstValue("Content-Type").orElse("");
+        URI address = success.request().uri();
+        if (!known.has(address)) {
+            if (type.contains("json")) {
+                known.add(address);
+            }
+        } else if (type.startsWith("text/html")) {
+            throw TidemarkException.of(
+                    TidemarkException.NOT_UNDERSTOOD,
+                    "what answered at " + base + " isn't Tidemark: it sent " + type,
+                    true,
+                    null);
+        }
+    }
+
+    /** Notes that Tidemark has responded to a request. */
+    void responded(URI address) {
+        known.add(address);
+    }
+
+    boolean hasResponded(URI address) {
+        return known.has(address);
     }
 
     /** Sends a GET if an open connection is available. Returns null if nothing was sent. */
@@ -241,11 +317,21 @@ final class Http {
             HttpRequest.Builder request, Duration headWithin, HttpResponse.BodyHandler<InputStream> handler) {
         HttpResponse<InputStream> response =
                 send(token -> sendOnce(request, token, headWithin, handler), credentials.isRenewable());
-        if (response.statusCode() / 100 == 2) {
+        try {
+            if (response.statusCode() / 100 != 2) {
+                throw refusal(response, response.body().readNBytes(PROBLEM_BYTES_MAX));
+            }
+            checkSender(response);
             return response;
+        } catch (IOException | TidemarkException e) {
+            close(response.body());
+            throw e instanceof TidemarkException refused ? refused : lost(e);
         }
-        try (InputStream body = response.body()) {
-            throw refusal(response, body.readNBytes(PROBLEM_BYTES_MAX));
+    }
+
+    private void close(InputStream body) {
+        try {
+            body.close();
         } catch (IOException e) {
             throw lost(e);
         }
@@ -275,19 +361,29 @@ final class Http {
     }
 
     /** Reads the failure from the head and the body of a response that isn't a success. */
-    static TidemarkException refusal(ResponseInfo head, InputStream body) throws IOException {
-        return TidemarkException.ofResponse(
-                head.statusCode(), retryAfterMs(head.headers()), body.readNBytes(PROBLEM_BYTES_MAX));
+    TidemarkException refusal(URI address, ResponseInfo head, InputStream body) throws IOException {
+        return refusal(address, head.statusCode(), head.headers(), body.readNBytes(PROBLEM_BYTES_MAX));
     }
 
     private TidemarkException refusal(HttpResponse<?> head, byte[] body) {
-        String redirect = head.headers()
-                .firstValue("Location")
-                .filter(location -> head.statusCode() / 100 == 3)
+        return refusal(head.request().uri(), head.statusCode(), head.headers(), body);
+    }
+
+    private TidemarkException refusal(URI address, int status, HttpHeaders headers, byte[] body) {
+        String redirect = headers.firstValue("Location")
+                .filter(location -> status / 100 == 3)
                 .map(location -> ", a redirect to " + Reasons.plain(UserInfo.removed(location)))
                 .orElse("");
-        return TidemarkException.ofResponse(
-                head.statusCode(), retryAfterMs(head.headers()), body, redirect + throughProxy());
+        TidemarkException refusal =
+                TidemarkException.ofResponse(status, retryAfterMs(headers), body, redirect + throughProxy());
+        if (refusal.isTidemarks()) {
+            // An older server's 404 for a route is no response of that route.
+            if (status != 404 || refusal.detail().startsWith("there is no stream")) {
+                known.add(address);
+            }
+            return refusal;
+        }
+        return NetworkRules.isOutage(status) && known.has(address) ? refusal.asOutage() : refusal;
     }
 
     /** Returns a phrase for messages that names the proxy of this server's requests; empty without a proxy. */
@@ -351,9 +447,28 @@ final class Http {
             HttpResponse.BodyHandler<T> handler)
             throws IOException, InterruptedException {
         HttpClient with = client();
-        return with instanceof SocketHttpClient || (ownClient && !HeadTimeout.JDK_LIMITS_THE_BODY)
-                ? with.send(addressed(request.timeout(headWithin), token), handler)
-                : HeadTimeout.send(with, addressed(request, token), handler, headWithin);
+        sweep.begun();
+        try {
+            return with instanceof SocketHttpClient || (ownClient && !HeadTimeout.JDK_LIMITS_THE_BODY)
+                    ? with.send(addressed(request.timeout(headWithin), token), handler)
+                    : HeadTimeout.send(with, addressed(request, token), handler, headWithin);
+        } catch (IOException e) {
+            if (changesToSockets(with, e)) {
+                return sendOnce(request, token, headWithin, handler);
+            }
+            if (e instanceof HttpTimeoutException && !isUnconnected(e)) {
+                renew(with);
+            }
+            throw e;
+        } finally {
+            sweep.ended();
+        }
+    }
+
+    /** The failure of a follower's connection. */
+    TidemarkException lost(HttpClient with, IOException e) {
+        boolean unused = changesToSockets(with, e);
+        return lost(e);
     }
 
     // ---- failures
@@ -365,14 +480,24 @@ final class Http {
 
     /** The failure for a connection that couldn't be made, or broke. */
     TidemarkException lost(Throwable e) {
-        if (e instanceof ConnectException || e instanceof HttpConnectTimeoutException) {
+        if (isUnconnected(e)) {
+            addressTurn.incrementAndGet();
+            Throwable tls = e instanceof SSLException ? e : e.getCause();
+            String why = tls instanceof SSLException ? ": TLS failed: " + tls.getMessage() : "";
             return TidemarkException.of(
-                    TidemarkException.NOT_CONNECTED, "can't connect to " + base + throughProxy(), true, e);
+                    TidemarkException.NOT_CONNECTED, "can't connect to " + base + throughProxy() + why, true, e);
         }
         String what = e instanceof HttpTimeoutException
                 ? "no answer in time from " + base
                 : "the connection to " + base + " was lost" + (e.getMessage() == null ? "" : ": " + e.getMessage());
         return TidemarkException.of(TidemarkException.CONNECTION_LOST, what + throughProxy(), true, e);
+    }
+
+    /** True if the request was never sent. */
+    private static boolean isUnconnected(Throwable e) {
+        return e instanceof ConnectException
+                || e instanceof HttpConnectTimeoutException
+                || e instanceof SSLHandshakeException;
     }
 
     @Override

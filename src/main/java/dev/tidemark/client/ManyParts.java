@@ -70,6 +70,10 @@ final class ManyParts {
         }
     }
 
+    long bytes() {
+        return parts.stream().mapToLong(part -> part.lines.length).sum();
+    }
+
     /**
      * Sends the parts that are neither stored nor refused for good.
      *

@@ -38,8 +38,11 @@ final class ManyWriter {
                     .header("Producer-Id", id)
                     .header("Producer-Epoch", Long.toString(epoch++))
                     .header("Producer-Seq", "0");
-            var unused = retryPolicy.append(within -> parts.tryOpen(
-                    body -> http.call(request.POST(new BytesBody(body)), within).body()));
+            var unused = retryPolicy.append(
+                    parts.bytes(),
+                    false,
+                    within -> parts.tryOpen(body ->
+                            http.call(request.POST(new BytesBody(body)), within).body()));
         } catch (TidemarkException last) {
             throw parts.failure(last);
         } finally {

@@ -3,6 +3,7 @@ package dev.tidemark.client;
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonText;
+import dev.tidemark.client.wire.NetworkRules;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -178,15 +179,16 @@ final class ProducerState {
 
     private Acknowledgement send(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         AtomicReference<SharedRequests.@Nullable Part> first = new AtomicReference<>(shared);
+        boolean hasHalves = batch.isJoined() && !batch.equals(open);
         try {
-            return resources.retryPolicy.append(within -> {
+            return resources.retryPolicy.append(batch.bytes(), hasHalves, within -> {
                 SharedRequests.Part part = first.getAndSet(null);
                 return part == null
                         ? onOwnRoute(batch, within)
                         : resources.sharedRequests.await(part, within, left -> onOwnRoute(batch, left));
             });
         } catch (TidemarkException e) {
-            if (e.retryable()) {
+            if (e.retryable() && !NetworkRules.isTooSlow(e.status(), batch.bytes())) {
                 resources.outage = e;
             }
             throw e;
@@ -201,7 +203,16 @@ final class ProducerState {
                 .header("Producer-Epoch", Long.toString(epoch))
                 .header("Producer-Seq", Long.toString(seq))
                 .POST(new BytesBody(batch.body()));
-        return generation.send(batch.first.expect, expect -> router.send(expect.on(request), within));
+        long beganNs = resources.nodes.time.nowNs();
+        try {
+            Acknowledgement stored =
+                    generation.send(batch.first.expect, expect -> router.send(expect.on(request), within));
+            resources.sharedRequests.size.carried(batch.bytes(), resources.nodes.time.nowNs() - beganNs);
+            return stored;
+        } catch (TidemarkException e) {
+            resources.sharedRequests.noteFailure(e, batch.bytes());
+            throw e;
+        }
     }
 
     /** Applies an acknowledgement. Returns a task that delivers the warnings; null if there are none. */

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.Backoff;
+import dev.tidemark.client.wire.NetworkRules;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.function.Function;
@@ -18,7 +19,16 @@ final class RetryPolicy {
 
     private static final Duration LIMIT_MAX = Duration.ofDays(365);
 
+    /** The limits that give way to the time of an upload. Those that the user has chosen don't. */
+    enum Elastic {
+        NONE,
+        TRY,
+        TRY_AND_DEADLINE
+    }
+
     private final Time time;
+    private final NetworkRules rules;
+    private final Elastic elastic;
     private final Duration deadline;
     private final Duration responseWithin;
     private final Predicate<TidemarkException> retryIf;
@@ -28,8 +38,16 @@ final class RetryPolicy {
      * @param responseWithin longest wait for the response of one try
      * @param retryIf asked before each further try
      */
-    RetryPolicy(Time time, Duration deadline, Duration responseWithin, Predicate<TidemarkException> retryIf) {
+    RetryPolicy(
+            Time time,
+            NetworkRules rules,
+            Elastic elastic,
+            Duration deadline,
+            Duration responseWithin,
+            Predicate<TidemarkException> retryIf) {
         this.time = time;
+        this.rules = rules;
+        this.elastic = elastic;
         this.deadline = deadline;
         this.responseWithin = responseWithin;
         this.retryIf = retryIf;
@@ -45,12 +63,12 @@ final class RetryPolicy {
 
     /** Returns a policy with a single try of at most this time. */
     RetryPolicy once(Duration within) {
-        return new RetryPolicy(time, within, responseWithin, failed -> false);
+        return new RetryPolicy(time, rules, elastic, within, responseWithin, failed -> false);
     }
 
     /** Returns a policy with a single try, and the same time limits. */
     RetryPolicy once() {
-        return new RetryPolicy(time, deadline, responseWithin, failed -> false);
+        return new RetryPolicy(time, rules, elastic, deadline, responseWithin, failed -> false);
     }
 
     /**
@@ -60,30 +78,53 @@ final class RetryPolicy {
      * @throws TidemarkException the failure of the last try
      */
     <T> T call(Function<Duration, T> call) {
-        return run(call, false);
+        return run(call, false, 0, false);
     }
 
     /**
      * Makes an append.
      *
+     * @param bytes size of the body
+     * @param hasHalves true if the caller sends the halves of a body that was too slow
      * @param call one try; gets the time that it may take
      * @throws TidemarkException the failure of the last try; its {@code stored} covers the earlier tries too
      */
-    <T> T append(Function<Duration, T> call) {
-        return run(call, true);
+    <T> T append(long bytes, boolean hasHalves, Function<Duration, T> call) {
+        return run(call, true, bytes, hasHalves);
     }
 
-    private <T> T run(Function<Duration, T> call, boolean append) {
+    /** Returns the time of a first try with a body of this size. */
+    Duration firstTry(long bytes) {
+        return within(deadline.toNanos(), uploadNs(bytes, 0));
+    }
+
+    private long uploadNs(long bytes, int timeouts) {
+        return elastic == Elastic.NONE ? 0 : rules.uploadNs(bytes, timeouts);
+    }
+
+    private Duration within(long leftNs, long uploadNs) {
+        return Duration.ofNanos(
+                elastic == Elastic.TRY_AND_DEADLINE
+                        ? Math.min(leftNs, responseWithin.toNanos()) + uploadNs
+                        : Math.min(leftNs, responseWithin.toNanos() + uploadNs));
+    }
+
+    private <T> T run(Function<Duration, T> call, boolean append, long bytes, boolean hasHalves) {
         long endNs = time.nowNs() + deadline.toNanos();
         Backoff backoff = new Backoff(FIRST_WAIT_MS, LONGEST_WAIT_MS, new SplittableRandom());
         boolean maybeStored = false;
+        int timeouts = 0;
         @Nullable TidemarkException response = null;
         while (true) {
             try {
                 long leftNs = Math.max(1_000_000, endNs - time.nowNs());
-                return call.apply(Duration.ofNanos(Math.min(leftNs, responseWithin.toNanos())));
+                return call.apply(within(leftNs, uploadNs(bytes, timeouts)));
             } catch (TidemarkException failure) {
                 maybeStored |= mayHaveStored(failure);
+                if (failure.isTimeout() && timeouts++ == 0 && elastic == Elastic.TRY_AND_DEADLINE) {
+                    // Otherwise a large body on a dead connection would get no second try.
+                    endNs += uploadNs(bytes, 0);
+                }
                 // The last try may have had no time for a response. The server's earlier response is then the more
                 // useful error.
                 boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
@@ -91,7 +132,8 @@ final class RetryPolicy {
                 response = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : response;
                 Stored stored = append ? maybeStored ? Stored.UNKNOWN : Stored.NO : null;
                 TidemarkException soFar = e.with(stored, "");
-                if (!e.retryable() || !retryIf.test(soFar)) {
+                boolean goesInHalves = hasHalves && !maybeStored && NetworkRules.isTooSlow(e.status(), bytes);
+                if (goesInHalves || !e.retryable() || !retryIf.test(soFar)) {
                     throw soFar;
                 }
                 long leftMs = (endNs - time.nowNs()) / 1_000_000;

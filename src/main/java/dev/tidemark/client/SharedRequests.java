@@ -3,6 +3,7 @@ package dev.tidemark.client;
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.NetworkRules;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
@@ -83,9 +84,12 @@ final class SharedRequests {
 
     private record Unsettled(boolean mayBeStored) implements Outcome {}
 
+    /** The size of these requests, and of the batches on the streams' own routes. */
+    final NetworkRules.BatchSize size;
+
     private final Http http;
     private final Time time;
-    private final Duration responseWithin;
+    private final RetryPolicy limits;
     private final boolean enabled;
     private final AtomicInteger onOwnRoutes = new AtomicInteger();
     private volatile boolean announced;
@@ -95,10 +99,11 @@ final class SharedRequests {
     private final Set<Part> waiting = new LinkedHashSet<>();
     private final AtomicInteger running = new AtomicInteger();
 
-    SharedRequests(Http http, Time time, Duration responseWithin, boolean enabled) {
+    SharedRequests(Http http, Time time, RetryPolicy limits, boolean enabled) {
         this.http = http;
         this.time = time;
-        this.responseWithin = responseWithin;
+        this.limits = limits;
+        size = http.rules.newBatchSize();
         this.enabled = enabled;
         refusedUntilNs = time.nowNs();
     }
@@ -194,12 +199,13 @@ final class SharedRequests {
         List<Part> parts = new ArrayList<>();
         int bytes = 0;
         int events = 0;
+        int bytesMax = Math.min(BYTES_MAX, size.bytesMax());
         for (Iterator<Part> all = waiting.iterator(); all.hasNext() && parts.size() < PARTS_MAX; ) {
             Part part = all.next();
             if (parts.isEmpty() || part.lifetimes.equals(parts.get(0).lifetimes)) {
                 bytes += part.bytes();
                 events += part.events;
-                if (!parts.isEmpty() && (bytes > BYTES_MAX || events > EVENTS_MAX)) {
+                if (!parts.isEmpty() && (bytes > bytesMax || events > EVENTS_MAX)) {
                     break;
                 }
                 parts.add(part);
@@ -211,9 +217,12 @@ final class SharedRequests {
     }
 
     private List<Outcome> send(List<Part> parts) {
+        int bytes = parts.stream().mapToInt(Part::bytes).sum();
+        long beganNs = time.nowNs();
         try {
-            byte[] response = recordSupport(http.callWithoutRenewal(request(parts), responseWithin))
+            byte[] response = recordSupport(http.callWithoutRenewal(request(parts, bytes), limits.firstTry(bytes)))
                     .body();
+            size.carried(bytes, time.nowNs() - beganNs);
             List<Outcome> outcomes = JsonFields.of(response).objects("streams").stream()
                     .map(SharedRequests::outcome)
                     .toList();
@@ -223,6 +232,7 @@ final class SharedRequests {
             return outcomes;
         } catch (TidemarkException e) {
             announced = false;
+            noteFailure(e, bytes);
             if (!e.retryable() && e.status() != 401) {
                 refusedUntilNs = time.nowNs() + REFUSED_NS;
             }
@@ -234,9 +244,17 @@ final class SharedRequests {
         }
     }
 
-    private HttpRequest.Builder request(List<Part> parts) {
-        ByteBuffer body =
-                ByteBuffer.allocate(parts.stream().mapToInt(Part::bytes).sum());
+    /** Makes later requests smaller if this one was too slow, or too large for a proxy. */
+    void noteFailure(TidemarkException failure, int bytes) {
+        if (failure.isTimeout() || failure.status() == 408) {
+            size.timedOut(bytes);
+        } else if (failure.status() == 413 && !failure.isTidemarks()) {
+            size.refused(bytes);
+        }
+    }
+
+    private HttpRequest.Builder request(List<Part> parts, int bytes) {
+        ByteBuffer body = ByteBuffer.allocate(bytes);
         boolean ids = false;
         for (Part part : parts) {
             body.put(part.head).put(part.body).put((byte) '\n');

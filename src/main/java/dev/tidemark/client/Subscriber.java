@@ -62,11 +62,16 @@ public interface Subscriber {
     }
 
     /**
-     * Reports that the connection ended or couldn't be made, and will be tried again.
+     * Reports that the connection ended or couldn't be made, and will be tried again. By default, a proxy's response in Tidemark's place is logged.
      *
      * @param retryIn time until the next try
      */
-    default void disconnected(TidemarkException why, Duration retryIn) throws Exception {}
+    default void disconnected(TidemarkException why, Duration retryIn) throws Exception {
+        if (why.status() > 0 && !why.isTidemarks()) {
+            System.getLogger(Subscriber.class.getName())
+                    .log(System.Logger.Level.WARNING, "a subscription tries again: " + why.getMessage());
+        }
+    }
 
     /**
      * Reports the end of the subscription. This is the last call. By default a failure is logged.

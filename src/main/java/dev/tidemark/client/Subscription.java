@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>An error is transient if the server calls it {@code retryable}, or if the status is 408, 429, or 500 and above. So is a 401, if the
- * client gets a new token.
+ * client gets a new token, and a proxy's 404 or redirect, once Tidemark has responded.
  *
  * <p>Any thread may call the methods.
  */
@@ -125,7 +125,9 @@ public final class Subscription implements AutoCloseable {
         try {
             while (!closed()) {
                 TidemarkException why = connection.once(
-                        http.request(query(), "streams", stream, "events"), from.silenceMsMax(), this::receive);
+                        http.request(query(), "streams", stream, "events"),
+                        from.silenceMsMax(http.rules),
+                        this::receive);
                 if (why != null && !closed()) {
                     long waitMs = pauseMs(why);
                     disconnected(why, waitMs);

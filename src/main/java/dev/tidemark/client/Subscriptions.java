@@ -171,7 +171,7 @@ public final class Subscriptions implements AutoCloseable {
         }
         Follow keenest = due.stream()
                 .map(member -> member.from)
-                .min(Comparator.comparing(Follow::silenceMsMax))
+                .min(Comparator.comparingInt(from -> from.heartbeatSeconds))
                 .orElseThrow();
         List<?> streams = listening.values().stream()
                 .map(member -> member.subscription.fields())
@@ -183,7 +183,7 @@ public final class Subscriptions implements AutoCloseable {
         CompletableFuture<Void> over = new CompletableFuture<>();
         cutWhenOutdated(over, System.nanoTime());
         try {
-            TidemarkException why = connection.once(request, keenest.silenceMsMax(), this::receive);
+            TidemarkException why = connection.once(request, keenest.silenceMsMax(http.rules), this::receive);
             if (over.complete(null) && why != null) {
                 long waitMs = why.retryAfterMs() + backoff.nextMs();
                 long untilNs = System.nanoTime() + waitMs * 1_000_000;

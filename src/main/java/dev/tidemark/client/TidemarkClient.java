@@ -2,6 +2,8 @@ package dev.tidemark.client;
 
 import dev.tidemark.client.wire.BytesBody;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.NetworkRules;
+import dev.tidemark.client.wire.SocketHttpClient;
 import dev.tidemark.client.wire.UserInfo;
 import java.io.InputStream;
 import java.net.URI;
@@ -42,14 +44,16 @@ public final class TidemarkClient implements AutoCloseable {
     private final Predicate<AppendCall> joins;
 
     private TidemarkClient(Builder builder, Time time) {
-        http = new Http(builder.base, new Credentials(builder.token, builder.tokens), builder.httpClient);
-        retryPolicy = new RetryPolicy(time, builder.deadline, builder.responseWithin, builder.retryIf);
+        http = new Http(
+                builder.base, new Credentials(builder.token, builder.tokens), builder.rules, builder.httpClient);
+        Duration responseWithin = Objects.requireNonNullElse(builder.responseWithin, builder.rules.response());
+        retryPolicy = new RetryPolicy(
+                time, builder.rules, builder.elastic(), builder.deadline, responseWithin, builder.retryIf);
         Nodes nodes = new Nodes(http, time, builder.direct);
         tails = new Tails(nodes);
         many = new ManyWriter(http, retryPolicy);
         boolean shares = builder.shareRequests;
-        SharedRequests sharedRequests = new SharedRequests(
-                http, time, Collections.min(List.of(builder.responseWithin, builder.deadline)), shares);
+        SharedRequests sharedRequests = new SharedRequests(http, time, retryPolicy, shares);
         resources = new ProducerResources(
                 nodes, retryPolicy, sharedRequests, new SendBuffer(builder.bufferBytes, builder.deadline, time));
         boolean callersDecide = !ALWAYS.equals(builder.retryIf);
@@ -82,7 +86,9 @@ public final class TidemarkClient implements AutoCloseable {
         private @Nullable Supplier<String> tokens;
         private @Nullable HttpClient httpClient;
         private Duration deadline = Duration.ofSeconds(30);
-        private Duration responseWithin = Duration.ofSeconds(10);
+        private boolean hasOwnDeadline;
+        private @Nullable Duration responseWithin;
+        private NetworkRules rules = NetworkRules.USUAL;
         private Predicate<TidemarkException> retryIf = ALWAYS;
         private boolean direct = true;
         private boolean shareRequests = true;
@@ -137,15 +143,16 @@ public final class TidemarkClient implements AutoCloseable {
             return this;
         }
 
-        /** Limits the time of a call, all tries together; 30 s by default. */
+        /** Limits the time of a call, all tries together. The default is 30 s, and the time that a slow line takes for the body. */
         public Builder deadline(Duration deadline) {
             this.deadline = positive(deadline);
+            hasOwnDeadline = true;
             return this;
         }
 
         /**
-         * Limits the time that one try waits for its response; 10 s by default. Choose far less than the deadline, or one lost response uses up all the time. A
-         * read with a filter waits 5 s longer, because a search may be silent for that long.
+         * Limits the time that one try waits for its response. The default is 10 s, and a second for each 10 kB of the body. Choose far less than the deadline,
+         * or one lost response uses up all the time. A read with a filter waits 5 s longer, because a search may be silent for that long.
          */
         public Builder answerWithin(Duration answerWithin) {
             this.responseWithin = positive(answerWithin);
@@ -195,6 +202,22 @@ public final class TidemarkClient implements AutoCloseable {
             }
             this.bufferBytes = bufferBytes;
             return this;
+        }
+
+        Builder rules(NetworkRules rules) {
+            this.rules = rules;
+            return this;
+        }
+
+        private RetryPolicy.Elastic elastic() {
+            // Only the commands supply this transport. They choose both limits, and their users don't.
+            if (httpClient instanceof SocketHttpClient) {
+                return RetryPolicy.Elastic.TRY_AND_DEADLINE;
+            }
+            if (responseWithin != null) {
+                return RetryPolicy.Elastic.NONE;
+            }
+            return hasOwnDeadline ? RetryPolicy.Elastic.TRY : RetryPolicy.Elastic.TRY_AND_DEADLINE;
         }
 
         private static Duration positive(Duration duration) {
@@ -529,7 +552,7 @@ public final class TidemarkClient implements AutoCloseable {
         try {
             var unused = call(http.request(Map.of(), "streams", stream).DELETE());
         } catch (TidemarkException e) {
-            if (e.status() != 404) {
+            if (e.status() != 404 || !e.isTidemarks()) {
                 throw e;
             }
         }

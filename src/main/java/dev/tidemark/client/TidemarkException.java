@@ -1,6 +1,8 @@
 package dev.tidemark.client;
 
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.NetworkRules;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -128,7 +130,7 @@ public final class TidemarkException extends RuntimeException {
         } catch (JsonFields.Malformed e) {
             String detail = "the server, or something before it, answered with HTTP status " + status + way;
             return new TidemarkException(
-                    status, "about:blank", detail, isTransient(status), null, retryAfterMs, null, null);
+                    status, "about:blank", detail, NetworkRules.passes(status), null, retryAfterMs, null, null);
         }
     }
 
@@ -140,15 +142,28 @@ public final class TidemarkException extends RuntimeException {
     private static TidemarkException ofProblem(int status, String type, long retryAfterMs, JsonFields fields) {
         String title = fields.text("title", "refused");
         String detail = fields.text("detail", title);
-        boolean retryable = fields.has("retryable") ? fields.isTrue("retryable") : isTransient(status);
+        boolean retryable = fields.has("retryable") ? fields.isTrue("retryable") : NetworkRules.passes(status);
         Stored stored =
                 fields.has("stored") ? fields.text("stored", "").equals("no") ? Stored.NO : Stored.UNKNOWN : null;
         long waitMs = Math.max(retryAfterMs, Math.min(RETRY_AFTER_MS_MAX, fields.number("retry_after_ms", 0)));
         return new TidemarkException(status, type, detail, retryable, stored, waitMs, fields, null);
     }
 
-    private static boolean isTransient(int status) {
-        return status == 429 || (status >= 502 && status <= 504);
+    /** True if Tidemark has sent this problem, and not a proxy in its place. */
+    boolean isTidemarks() {
+        return type.startsWith("urn:tidemark:problem:");
+    }
+
+    /** Returns a retryable copy of a proxy's refusal. */
+    TidemarkException asOutage() {
+        return new TidemarkException(status, type, detail, true, stored, retryAfterMs, fields, null);
+    }
+
+    /** True if no response came in time. */
+    boolean isTimeout() {
+        return getCause() instanceof TidemarkException inner
+                ? inner.isTimeout()
+                : type.equals(CONNECTION_LOST) && getCause() instanceof HttpTimeoutException;
     }
 
     /** Returns a copy of this failure with another {@code stored} and a longer detail. Its cause is this failure, and its stack trace is the caller's. */

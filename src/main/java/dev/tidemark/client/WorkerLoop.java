@@ -344,10 +344,7 @@ final class WorkerLoop {
      * came from a proxy.
      */
     private boolean isTransient(TidemarkException e) {
-        return e.retryable()
-                || e.status() >= 500
-                || e.status() == 408
-                || (everConnected && e.type().equals(TidemarkException.NOT_UNDERSTOOD));
+        return FollowConnection.isTransient(e) || (everConnected && e.type().equals(TidemarkException.NOT_UNDERSTOOD));
     }
 
     private void pause(TidemarkException why, long ms) throws Exception {

@@ -83,7 +83,10 @@ class JavaScriptIT {
             "aTimeoutEndsAppendMany",
             "changesOfTheSetDisturbNoOtherFollower",
             "aTokenThatIsTooLargeIsNamed",
-            "settingsAreReadChangedAndReset");
+            "settingsAreReadChangedAndReset",
+            "smallBinaryEventsShareRequests",
+            "aTailIsRepeatedOnceUnlessItHasADeadline",
+            "sharedFollowersOutlastAProxyWithoutItsRoute");
     private static final List<String> OF_GROUPS = List.of(
             "aWorkerAcknowledgesRetriesAndRejects",
             "aPostponementIsNoFailure",
@@ -103,7 +106,10 @@ class JavaScriptIT {
             "theConsoleReplacesOnlyTheBadByteToo",
             "aBeaconIsStored",
             "aSeventhEventStreamGetsAnError",
-            "withoutTheSharedRouteOneConnectionStaysFree");
+            "withoutTheSharedRouteOneConnectionStaysFree",
+            "aFollowerReturnsToAWebSocket",
+            "aFollowerReconnectsWhenThePageIsOnline",
+            "aPathAsUrlIsThatOfThePage");
 
     private static FrontProxy cutting;
     private static HttpServer foreign;

@@ -134,6 +134,14 @@ class ConsoleIT {
     }
 
     @Test
+    void aRowOfBytesShowsTheirType() throws Exception {
+        String type = "application/x-protobuf; messageType=shop.Paid";
+        assertEquals(201, SERVER.api().append("bytes", type, new byte[] {8, 1}).status());
+        open("#stream=bytes");
+        page.awaitText("shop.Paid CAE=");
+    }
+
+    @Test
     void aFolderShowsItsFleetAndACopyItsSource() throws Exception {
         append("fleet/a", 0, BATCH);
         append("fleet/b", 0, 1);

@@ -10,6 +10,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.LineReader;
+import dev.tidemark.client.wire.NetworkRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -47,6 +48,7 @@ public final class AppendRun {
     private static final Set<String> NUMBER_USED =
             Set.of("urn:tidemark:problem:body_changed", "urn:tidemark:problem:seq_expired");
 
+    private static final String BODY_CHANGED = "urn:tidemark:problem:body_changed";
     private static final String FINISHED = "urn:tidemark:problem:finished";
     private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
 
@@ -61,6 +63,8 @@ public final class AppendRun {
     private final Retry retry;
     private int batchLinesMax = BATCH_LINES_MAX;
     private long batchBytesMax = BATCH_BYTES_MAX;
+    private final NetworkRules.BatchSize lineSize = NetworkRules.USUAL.newBatchSize();
+    private boolean fitsTheLine = true;
     private long begunNs;
     /** Status of the failure that was reported last; -1 if none was reported since the last stored batch. */
     private int reportedStatus = -1;
@@ -141,6 +145,18 @@ public final class AppendRun {
         repeating = on;
     }
 
+    /**
+     * Leaves it to the caller to keep each {@link #sendLines} within {@link #lineBytesMax}. The lines then go in the same requests after a restart, whatever the
+     * speed of the line.
+     */
+    void keepBatches() {
+        fitsTheLine = false;
+    }
+
+    int lineBytesMax() {
+        return lineSize.bytesMax();
+    }
+
     // ---- lines
 
     /**
@@ -198,7 +214,7 @@ public final class AppendRun {
         Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
         if (good != null) {
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
-                sendLines();
+                sendLines(fitsTheLine);
             }
             lines.add(good);
             lineBytes += good.size();
@@ -214,28 +230,94 @@ public final class AppendRun {
         return null;
     }
 
+    /** Sends the waiting lines. An input that fits one request goes as one, and so is stored whole or not at all. */
     void sendLines() {
-        if (!lines.isEmpty()) {
-            Batch batch = new Batch(lines, rules.type());
-            lines.clear();
-            lineBytes = 0;
-            sendAll(batch);
+        sendLines(fitsTheLine && done.events() > 0);
+    }
+
+    private void sendLines(boolean inPieces) {
+        List<Batch.Line> rest = List.copyOf(lines);
+        lines.clear();
+        lineBytes = 0;
+        while (!rest.isEmpty()) {
+            Batch batch = new Batch(rest, rules.type());
+            batch = inPieces ? batch.beginning(lineSize.bytesMax()) : batch;
+            rest = rest.subList(batch.lines().size(), rest.size());
+            sendOrSkip(batch);
         }
     }
 
     // ---- batches
 
-    /** Sends a batch, in parts if it is larger than the server allows, and without the lines that can't be stored. */
-    private void sendAll(Batch batch) {
+    private void sendOrSkip(Batch batch) {
+        if (!sendAll(batch)) {
+            continueAt(producer.seq() + 1);
+        }
+    }
+
+    /**
+     * Sends a batch, in parts if it is too large for the server, a proxy or the line, and without the lines that can't be stored.
+     *
+     * @return false if the run is {@link #repeating}, and the server has stored other lines under the batch's number
+     */
+    private boolean sendAll(Batch batch) {
         try {
             send(batch, batch.contentType(), batch.body());
+            return true;
         } catch (TidemarkException e) {
+            if (isRepeated(e)) {
+                // The earlier process may have sent only the first half.
+                return e.type().equals(BODY_CHANGED) && hasHalves(batch) && sendHalves(batch);
+            }
+            if (learnLine(e, batch)) {
+                batch.halves().forEach(this::sendOrSkip);
+                return true;
+            }
             List<Batch> parts = learnLimit(e) ? batch.split(batchLinesMax, batchBytesMax) : List.of();
             if (parts.size() < 2) {
                 parts = withoutRefused(e, batch);
             }
-            parts.forEach(this::sendAll);
+            parts.forEach(this::sendOrSkip);
+            return true;
         }
+    }
+
+    private boolean sendHalves(Batch batch) {
+        List<Batch> halves = batch.halves();
+        if (!sendAll(halves.get(0))) {
+            return false;
+        }
+        sendOrSkip(halves.get(1));
+        return true;
+    }
+
+    private boolean isRepeated(TidemarkException refused) {
+        return repeating && NUMBER_USED.contains(refused.type());
+    }
+
+    private static boolean hasHalves(@Nullable Batch batch) {
+        return batch != null && batch.lines().size() > 1 && NetworkRules.isLarge(batch.size());
+    }
+
+    private static boolean isTooSlow(TidemarkException refused, @Nullable Batch batch) {
+        return refused.status() == 408 && refused.stored() == Stored.NO && hasHalves(batch);
+    }
+
+    /** True if the batch should go in halves, because it is too slow for the line, or too large for a proxy. Later batches are then smaller too. */
+    private boolean learnLine(TidemarkException refused, Batch batch) {
+        if (isTooSlow(refused, batch)) {
+            lineSize.timedOut(batch.size());
+            return true;
+        }
+        boolean isOfAProxy = !refused.type().startsWith("urn:tidemark:") && refused.field("limit") == null;
+        if (refused.status() == 413
+                && refused.stored() == Stored.NO
+                && isOfAProxy
+                && batch.lines().size() > 1) {
+            lineSize.refused(batch.size());
+            return true;
+        }
+        return false;
     }
 
     /** True if the batch was refused because it is larger than the server allows. Later batches then keep to the server's limit. */
@@ -341,12 +423,12 @@ public final class AppendRun {
         while (true) {
             try {
                 stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body, expect));
+                lineSize.carried(batch.size(), System.nanoTime() - begunNs);
                 return;
             } catch (TidemarkException e) {
-                if (repeating && NUMBER_USED.contains(e.type())) {
-                    continueAt(producer.seq() + 1);
+                if (isRepeated(e) || isTooSlow(e, batch)) {
                     underWay = null;
-                    return;
+                    throw e;
                 }
                 if (passesLoss(e)) {
                     continue;
@@ -408,6 +490,7 @@ public final class AppendRun {
 
     private boolean mayTryAgain(TidemarkException failed) {
         boolean again = mayBeTheRightServer(failed)
+                && !isTooSlow(failed, underWay)
                 && System.nanoTime() - begunNs < retry.time().toNanos();
         if (again) {
             reportOutage(failed);

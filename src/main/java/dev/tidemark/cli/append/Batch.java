@@ -105,6 +105,27 @@ record Batch(List<Line> lines, String type) {
         return body.toByteArray();
     }
 
+    /** Length of the request, roughly. */
+    long size() {
+        return lines.stream().mapToLong(Line::size).sum();
+    }
+
+    /** The first lines that fit a limit, and at least one. */
+    Batch beginning(long bytesMax) {
+        int count = 1;
+        long bytes = lines.get(0).size();
+        while (count < lines.size() && bytes + lines.get(count).size() <= bytesMax) {
+            bytes += lines.get(count++).size();
+        }
+        return count == lines.size() ? this : new Batch(lines.subList(0, count), type);
+    }
+
+    /** Needs two lines or more. */
+    List<Batch> halves() {
+        int half = lines.size() / 2;
+        return List.of(new Batch(lines.subList(0, half), type), new Batch(lines.subList(half, lines.size()), type));
+    }
+
     /** Splits the lines into smaller batches. A line that is larger than the limit goes alone. */
     List<Batch> split(int linesMax, long bytesMax) {
         List<Batch> parts = new ArrayList<>();

@@ -108,7 +108,8 @@ final class FollowFileRun {
                     if (follower.isAtBeginning()) {
                         checkFormat();
                     }
-                    if (!follower.step(requests, LINES_MAX, BYTES_MAX, System.nanoTime())) {
+                    int bytesMax = Math.min(BYTES_MAX, requests.run.lineBytesMax());
+                    if (!follower.step(requests, LINES_MAX, bytesMax, System.nanoTime())) {
                         Terminal.pause(POLL_MS);
                     }
                 }
@@ -149,6 +150,7 @@ final class FollowFileRun {
         Requests(String producer, long seq) {
             this.producer = producer;
             run = new AppendRun(server, client -> client.producer(stream, producer, 0, seq), rules, retry, terminal);
+            run.keepBatches();
         }
 
         @Override

@@ -60,7 +60,13 @@ final class ConsumeRun implements Handler {
         Thread atStop = new Thread(worker::close, "stopped");
         Runtime.getRuntime().addShutdownHook(atStop);
         try {
+            if (command == null) {
+                terminal.awaitWhileRead(worker.done());
+            }
             worker.done().join();
+        } catch (Terminal.Closed | CommandFailure e) {
+            worker.close();
+            throw e;
         } catch (CompletionException e) {
             throw e.getCause() instanceof TidemarkException end ? failure(end) : e;
         } finally {
@@ -140,8 +146,8 @@ final class ConsumeRun implements Handler {
         }
         if (!outageReported) {
             outageReported = true;
-            terminal.note(CollectionHint.after(
-                    why.detail() + (why.status() == 404 ? " yet; waiting for it" : "; trying again")));
+            terminal.note(CollectionHint.after(why.detail()
+                    + (why.status() == 404 && !why.retryable() ? " yet; waiting for it" : "; trying again")));
         }
     }
 

@@ -13,7 +13,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +34,9 @@ final class FollowRun implements Subscriber {
     private final EventPrinter printer;
     private final WaitLimit waitLimit;
     private boolean everConnected;
+    /** True once Tidemark has responded in any way, so that the address is right. */
+    private boolean everResponded;
+
     private boolean outageReported;
 
     FollowRun(TidemarkClient server, Terminal terminal, EventPrinter printer, WaitLimit waitLimit) {
@@ -81,6 +84,7 @@ final class FollowRun implements Subscriber {
     /** Searches until all parts of the stream are reachable. Returns null if the stream doesn't exist. */
     private @Nullable Matches find(NewestMatches search) {
         for (; ; Terminal.pause(POLL_MS)) {
+            terminal.checkOutput();
             try {
                 Matches matches = search.find(server, () -> everConnected = true);
                 Tail found = matches.tail();
@@ -89,10 +93,11 @@ final class FollowRun implements Subscriber {
                 }
                 reportOutage("the server can't search all events now");
             } catch (TidemarkException e) {
-                if (e.status() == 404 && !everConnected) {
+                boolean isRightAddress = isRightAddress(e);
+                if (e.status() == 404 && !everConnected && !e.retryable()) {
                     return null;
                 }
-                if (!e.retryable() || (!everConnected && !e.type().startsWith(TIDEMARKS))) {
+                if (!e.retryable() || !isRightAddress) {
                     throw CommandFailure.of(e, server.toString(), line -> line);
                 }
                 reportOutage(e.status() > 0 ? CommandFailure.refusal(e, line -> line) : e.detail());
@@ -104,6 +109,7 @@ final class FollowRun implements Subscriber {
         terminal.note(StartOptions.waitingFor(stream));
         long beganNs = System.nanoTime();
         do {
+            terminal.checkOutput();
             waitLimit.pause(stream, beganNs);
         } while (follow(stream, earliest));
     }
@@ -111,17 +117,21 @@ final class FollowRun implements Subscriber {
     /** Follows the stream as long as it lasts. Returns true if it doesn't exist. */
     private boolean follow(String stream, Follow from) {
         try (Subscription subscription = server.subscribe(stream, from, this)) {
-            subscription.done().get();
+            terminal.awaitWhileRead(subscription.done());
+            subscription.done().join();
             return false;
-        } catch (ExecutionException e) {
+        } catch (CompletionException e) {
             if (!everConnected && e.getCause() instanceof TidemarkException refused && refused.status() == 404) {
+                everResponded |= refused.type().startsWith(TIDEMARKS);
                 return true;
             }
             throw failure(e.getCause());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw CommandFailure.refused("interrupted");
         }
+    }
+
+    private boolean isRightAddress(TidemarkException why) {
+        everResponded |= why.type().startsWith(TIDEMARKS);
+        return everConnected || everResponded;
     }
 
     static RuntimeException failure(@Nullable Throwable why) {
@@ -169,7 +179,7 @@ final class FollowRun implements Subscriber {
 
     @Override
     public void disconnected(TidemarkException why, Duration retryIn) {
-        if (!everConnected && !why.type().startsWith(TIDEMARKS)) {
+        if (!isRightAddress(why)) {
             throw notThere(why);
         }
         // Don't report the renewal of a token. If the new one is refused too, the run ends and says so.

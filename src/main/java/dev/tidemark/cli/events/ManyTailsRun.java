@@ -65,7 +65,9 @@ final class ManyTailsRun {
                         return many.add(stream, waiting, run).done().exceptionally(noted -> null);
                     })
                     .toArray(CompletableFuture<?>[]::new);
-            CompletableFuture.anyOf(stopped, CompletableFuture.allOf(ends)).join();
+            CompletableFuture<Object> ended = CompletableFuture.anyOf(stopped, CompletableFuture.allOf(ends));
+            terminal.awaitWhileRead(ended);
+            var unused = ended.join();
         } catch (CompletionException e) {
             throw FollowRun.failure(e.getCause());
         }

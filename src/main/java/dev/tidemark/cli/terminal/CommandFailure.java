@@ -5,6 +5,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.util.Locale;
 import java.util.function.LongUnaryOperator;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Ends a command without success, with one line for people and an exit code. Carries no stack trace. */
@@ -60,7 +61,11 @@ public final class CommandFailure extends RuntimeException {
             return isAboutFilter(failed) ? wrongFilter(failed) : refused(refusal(failed, lineOf));
         }
         if (failed.type().equals(TidemarkException.NOT_CONNECTED)) {
-            boolean late = cause(failed) instanceof HttpConnectTimeoutException;
+            Throwable why = cause(failed);
+            if (why instanceof SSLException || (why != null && why.getCause() instanceof SSLException)) {
+                return notReachable("can't reach " + server + ": TLS failed: " + why.getMessage());
+            }
+            boolean late = why instanceof HttpConnectTimeoutException;
             return notReachable(
                     "can't reach " + server + (late ? " within 5s" : "") + "; is the server running there?");
         }

@@ -17,6 +17,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,6 +43,8 @@ public final class Terminal {
     private static final int ANSWER_BYTES_MAX = 1_000;
     private static final long PROGRESS_EVERY_NS = 200_000_000;
 
+    private static final long OUTPUT_CHECK_MS = 200;
+
     private static final Pattern CELL = Pattern.compile("[^\\n\\t]+");
 
     private final InputStream in;
@@ -48,6 +53,7 @@ public final class Terminal {
     private final boolean inIsTerminal;
     private final boolean outIsTerminal;
     private final boolean errIsTerminal;
+    private boolean isOfProcess;
     private boolean progressShown;
     private long progressShownNs;
 
@@ -73,7 +79,7 @@ public final class Terminal {
 
     /** The terminal of this process. */
     public static Terminal ofProcess() {
-        return new Terminal(
+        Terminal terminal = new Terminal(
                 new BufferedInputStream(
                         new FileInputStream(FileDescriptor.in)), // unbuffered, readNBytes seeks and fails on a pipe
                 new FileOutputStream(FileDescriptor.out),
@@ -81,6 +87,8 @@ public final class Terminal {
                 isTerminal(0),
                 isTerminal(1),
                 isTerminal(2));
+        terminal.isOfProcess = true;
+        return terminal;
     }
 
     private static boolean isTerminal(int descriptor) {
@@ -171,6 +179,27 @@ public final class Terminal {
             out.flush();
         } catch (IOException e) {
             throw failed(e);
+        }
+    }
+
+    /** @throws Closed if nobody reads the output any more */
+    public void checkOutput() {
+        if (isOfProcess && OutputPipe.isClosed()) {
+            throw new Closed();
+        }
+    }
+
+    /** Waits until {@code work} has ended in any way, as long as somebody reads the output. */
+    public void awaitWhileRead(CompletableFuture<?> work) {
+        CountDownLatch ended = new CountDownLatch(1);
+        var unused = work.whenComplete((result, failure) -> ended.countDown());
+        try {
+            while (!ended.await(OUTPUT_CHECK_MS, TimeUnit.MILLISECONDS)) {
+                checkOutput();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw CommandFailure.refused("interrupted");
         }
     }
 

@@ -2,21 +2,26 @@ package dev.tidemark.client.wire;
 
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -79,14 +84,45 @@ final class Connection {
         socket = plain;
     }
 
-    void open() throws IOException {
+    /** The addresses that may lead to a route's server, in the order in which to try them. */
+    static List<InetSocketAddress> peersOf(Route route) throws ConnectException {
+        if (route.isForwarded() && route.proxy.address() instanceof InetSocketAddress proxy) {
+            return List.of(new InetSocketAddress(proxy.getHostString(), proxy.getPort()));
+        }
+        if (route.proxy.type() != Proxy.Type.DIRECT) {
+            return List.of(InetSocketAddress.createUnresolved(route.host, route.port));
+        }
+        try {
+            InetAddress last = route.client.lastReached;
+            List<InetSocketAddress> peers = new ArrayList<>();
+            for (InetAddress address : InetAddress.getAllByName(route.host)) {
+                peers.add(address.equals(last) ? 0 : peers.size(), new InetSocketAddress(address, route.port));
+            }
+            return peers;
+        } catch (UnknownHostException e) {
+            throw unconnected(e);
+        }
+    }
+
+    private static ConnectException unconnected(IOException cause) {
+        return (ConnectException) new ConnectException(cause.getMessage()).initCause(cause);
+    }
+
+    void open(InetSocketAddress peer) throws ConnectException, SSLHandshakeException {
         try {
             // The timer normally fires first. This timeout ends a tunnel's wait for its proxy, which the timer can't.
-            plain.connect(peer(), (int) route.client.connectWithin.toMillis() * 2);
+            plain.connect(peer, (int) route.client.connectWithin.toMillis() * 2);
             plain.setTcpNoDelay(true);
+            shakeHands();
+        } catch (SSLHandshakeException e) {
+            throw e;
         } catch (IOException e) {
-            throw (IOException) new ConnectException(e.getMessage()).initCause(e);
+            throw unconnected(e);
         }
+        route.client.lastReached = peer.getAddress();
+    }
+
+    private void shakeHands() throws IOException {
         if (route.tls) {
             String name = route.host.replaceAll("[\\[\\]]|\\.$", "");
             SSLSocket secure = (SSLSocket) context().getSocketFactory().createSocket(plain, name, route.port, true);
@@ -100,15 +136,6 @@ final class Connection {
             secure.startHandshake();
             socket = secure;
         }
-    }
-
-    private InetSocketAddress peer() {
-        if (route.isForwarded() && route.proxy.address() instanceof InetSocketAddress proxy) {
-            return new InetSocketAddress(proxy.getHostString(), proxy.getPort());
-        }
-        return plain.getChannel() == null
-                ? InetSocketAddress.createUnresolved(route.host, route.port)
-                : new InetSocketAddress(route.host, route.port);
     }
 
     private SSLContext context() throws IOException {
@@ -190,6 +217,15 @@ final class Connection {
             }
             return null;
         }
+    }
+
+    static void closeIdle(Predicate<Route> chosen) {
+        List<Connection> all;
+        synchronized (IDLE) {
+            all = IDLE.stream().filter(idle -> chosen.test(idle.route)).toList();
+            IDLE.removeAll(all);
+        }
+        all.forEach(Connection::close);
     }
 
     /** False if the server has closed the connection, or has sent unexpected bytes. An append on such a connection would end in doubt. */

@@ -4,6 +4,8 @@ import dev.tidemark.client.wire.Connection.Route;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -15,8 +17,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +34,12 @@ import org.jspecify.annotations.Nullable;
 public final class Fetch {
     /** Largest single write, because a channel keeps a native buffer of that size for its thread. */
     private static final int WRITE_BYTES_MAX = 64 << 10;
+
+    /** A larger body may not fit the sockets' buffers. Another thread writes it, so that the caller sees a refusal that comes before its end. */
+    private static final int UNWATCHED_BYTES_MAX = 128 << 10;
+
+    private static final Executor UPLOADS =
+            Executors.newCachedThreadPool(task -> SocketHttpClient.daemon(task, "tidemark-upload"));
 
     private static final String AGENT = "Java-http-client/" + System.getProperty("java.version");
 
@@ -42,6 +54,7 @@ public final class Fetch {
     private @Nullable Connection connection;
 
     private boolean isReused;
+    private boolean isUploadedAside;
 
     // guarded by this
     private @Nullable Connection held;
@@ -128,8 +141,13 @@ public final class Fetch {
 
     private HttpResponse<byte[]> whole() throws IOException {
         whole = head().with(body.toByteArray());
-        release(reader().keepsAlive());
+        release(isReusable());
         return whole;
+    }
+
+    /** After a refusal, the upload may still be under way. */
+    boolean isReusable() throws IOException {
+        return reader().keepsAlive() && (!isUploadedAside || reader().status() / 100 == 2);
     }
 
     <T> Response<T> head() throws IOException {
@@ -161,7 +179,7 @@ public final class Fetch {
             if (connection != null && connection.isOverdue()) {
                 throw response == null
                         ? new HttpConnectTimeoutException("connect timed out")
-                        : new HttpTimeoutException("request timed out");
+                        : timeout("request timed out");
             }
             // The server may have closed an idle connection just as the request came.
             if (!isReused
@@ -183,10 +201,16 @@ public final class Fetch {
         try {
             return reader().next();
         } catch (IOException e) {
-            throw open.isOverdue() ? new HttpTimeoutException("the response stands still") : e;
+            throw open.isOverdue() ? timeout("the response stands still") : e;
         } finally {
             open.closeIn(Connection.NO_LIMIT_NS);
         }
+    }
+
+    /** Closes the route's idle connections, because they are probably as dead as this one. */
+    private HttpTimeoutException timeout(String message) {
+        Connection.closeIdle(route::isSame);
+        return new HttpTimeoutException(message);
     }
 
     private boolean sendOnIdle(long withinNs, long silenceNs) throws IOException {
@@ -200,11 +224,29 @@ public final class Fetch {
     }
 
     private void sendOnNew(long beganNs, long withinNs, long silenceNs) throws IOException {
-        Connection fresh = hold(new Connection(route));
-        fresh.closeIn(Math.min(withinNs, route.client().connectWithin.toNanos()));
-        fresh.open();
+        Connection fresh =
+                connect(Math.min(withinNs, route.client().connectWithin.toNanos()));
         fresh.closeIn(withinNs - (System.nanoTime() - beganNs));
         send(fresh, silenceNs);
+    }
+
+    /** Tries each address of the server's name. The addresses share the time. */
+    private Connection connect(long withinNs) throws IOException {
+        List<InetSocketAddress> peers = Connection.peersOf(route);
+        long beganNs = System.nanoTime();
+        for (int at = 0; ; at++) {
+            Connection fresh = hold(new Connection(route));
+            fresh.closeIn((withinNs - (System.nanoTime() - beganNs)) / (peers.size() - at));
+            try {
+                fresh.open(peers.get(at));
+                return fresh;
+            } catch (ConnectException | SSLHandshakeException e) {
+                if (at == peers.size() - 1) {
+                    throw e;
+                }
+                release(false);
+            }
+        }
     }
 
     /** @param silenceNs the time limit after each write; 0 to keep the connection's */
@@ -216,14 +258,25 @@ public final class Fetch {
         System.arraycopy(content, 0, first, head.length, joined);
         response =
                 new ResponseReader(to.socket.getInputStream(), !request.method().equals("HEAD"));
-        OutputStream out = to.socket.getOutputStream();
+        isUploadedAside = content.length > UNWATCHED_BYTES_MAX;
+        if (isUploadedAside) {
+            UPLOADS.execute(() -> write(to, first, content, silenceNs));
+        } else {
+            write(to, first, content, silenceNs);
+        }
+    }
+
+    /** @param first the head, and the first piece of the content */
+    private static void write(Connection to, byte[] first, byte[] content, long silenceNs) {
         try {
+            OutputStream out = to.socket.getOutputStream();
             out.write(first);
-            for (int at = joined; at < content.length; at += WRITE_BYTES_MAX) {
-                out.write(content, at, Math.min(WRITE_BYTES_MAX, content.length - at));
+            for (int at = WRITE_BYTES_MAX; at < content.length; at += WRITE_BYTES_MAX) {
+                // Not after the last write: the connection may serve another request by then.
                 if (silenceNs > 0) {
                     to.closeIn(silenceNs);
                 }
+                out.write(content, at, Math.min(WRITE_BYTES_MAX, content.length - at));
             }
         } catch (IOException closed) {
             // A server may refuse a request before it has read all. The read finds that response, or fails too.

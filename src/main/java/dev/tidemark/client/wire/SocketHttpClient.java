@@ -3,6 +3,7 @@ package dev.tidemark.client.wire;
 import java.io.IOException;
 import java.net.Authenticator;
 import java.net.CookieHandler;
+import java.net.InetAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -47,6 +48,9 @@ public final class SocketHttpClient extends HttpClient {
     private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
     private final Consumer<HttpHeaders> watcher;
 
+    /** The address of the last new connection. It is tried first among those of its name. */
+    volatile @Nullable InetAddress lastReached;
+
     /**
      * Makes a client with the system's proxies.
      *
@@ -62,6 +66,11 @@ public final class SocketHttpClient extends HttpClient {
         idleNs = idle.toNanos();
         this.tls = tls;
         this.watcher = watcher;
+    }
+
+    /** Closes the unused connections. */
+    public void closeIdle() {
+        Connection.closeIdle(route -> route.client().equals(this));
     }
 
     /** Prepares a request, and sends nothing yet. */
@@ -139,7 +148,7 @@ public final class SocketHttpClient extends HttpClient {
                     subscriber.onNext(List.of(
                             ByteBuffer.allocate(piece.remaining()).put(piece).flip()));
                 }
-                fetch.release(fetch.reader().keepsAlive());
+                fetch.release(fetch.isReusable());
                 subscriber.onComplete();
             } catch (IOException e) {
                 fetch.abandon();

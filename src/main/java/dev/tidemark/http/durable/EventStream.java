@@ -161,7 +161,7 @@ final class EventStream extends LiveRead {
                 exchange.response.putHeader("Stream-SSE-Data-Encoding", "base64");
             }
             var unused = exchange.begin(Accept.EVENT_STREAM, -1);
-            exchange.response.headers().set("cache-control", "no-cache, no-store");
+            exchange.response.headers().set("cache-control", "no-cache, no-store, no-transform");
         }
         lastWriteNs = all.clock.monotonicNs();
         exchange.response.write(out.buffer());

@@ -311,6 +311,10 @@ public final class Exchange {
         }
         begun = true;
         head(200, form.mediaType);
+        if (form == Accept.EVENT_STREAM) {
+            // A proxy that compresses the response would hold its events back.
+            response.headers().set(HttpHeaders.CACHE_CONTROL, "no-store, no-transform");
+        }
         gzip = form == Accept.EVENT_STREAM ? null : compress(length);
         if (gzip == null) {
             if (length >= 0) {

@@ -31,11 +31,11 @@ import org.opentest4j.TestAbortedException;
  * <pre>
  * op       fields besides url, stream and token_file
  * append   events, expire_after, if_match, strict, gate, gate_at   one call an event, without awaiting each
- * tail     n
+ * tail     n, deadline_ms
  * read     after
  * follow   after, gate, brief                                      brief: prints only ids
  * consume  group, max, gate, stop                                  stop: closes during the first handler
- * calls    calls, callers, deadline_ms, buffer_bytes               see below
+ * calls    calls, callers, deadline_ms, buffer_bytes, one_try      see below
  * configure changes                                                ends with the settings, read anew
  * list     prefix
  * tails    prefix or cursors                                       ends with [stream, data, complete, status or unread] of each
@@ -43,7 +43,9 @@ import org.opentest4j.TestAbortedException;
  * finish, delete
  * </pre>
  *
- * A gate is a path. A handler, or the writer before event {@code gate_at}, prints its line and waits until that file exists.
+ * A gate is a path. A handler, or the writer before event {@code gate_at}, prints its line and waits until that file exists. With
+ * {@code warm_gate}, any command first reads the tail of the stream {@code warm} 8 times at once, and then waits like that. The variable {@code DRIVER_SPEEDUP}
+ * divides the client's own time limits.
  *
  * <p>Each of the {@code calls} is a stream and a text, and appends an array of that text. Of n callers, each makes every nth call and waits
  * for it. With 0, one caller makes all without waiting. The last line has the {@code outcomes}, and the {@code most_open} calls at a time.
@@ -51,10 +53,10 @@ import org.opentest4j.TestAbortedException;
 final class Driver implements AutoCloseable {
     final String name;
     final FaultyProxy proxy;
+    final String url;
 
     private final LineProgram program;
     private final Path tokenFile;
-    private final String url;
     private int linesBefore;
 
     Driver(String name, List<String> command, Supplier<String> serverUrl, Path tokenFile, Entrance entrance)

@@ -1,6 +1,7 @@
 package dev.tidemark.client.scenarios;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.SelfSigned;
@@ -98,6 +99,10 @@ final class GuardedServer implements Site {
 
     int status(String stream, String token) {
         return api.send(request(stream, "", token)).status();
+    }
+
+    void delete(String stream) {
+        assertEquals(204, api.send(request(stream, "", lastingToken).DELETE()).status());
     }
 
     JsonObject get(String stream, String route) {

@@ -12,6 +12,7 @@ import dev.tidemark.client.ListedStream;
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.Producer;
 import dev.tidemark.client.ReadRange;
+import dev.tidemark.client.ShortTimes;
 import dev.tidemark.client.Subscriber;
 import dev.tidemark.client.Subscriptions;
 import dev.tidemark.client.TidemarkClient;
@@ -59,7 +60,12 @@ public final class JavaDriver {
     private JavaDriver(JsonObject command, HttpClient http) {
         this.command = command;
         stream = command.getString("stream");
-        TidemarkClient.Builder builder = TidemarkClient.builder(command.getString("url"));
+        TidemarkClient.Builder builder = ShortTimes.of(
+                TidemarkClient.builder(command.getString("url")),
+                Integer.parseInt(System.getenv().getOrDefault("DRIVER_SPEEDUP", "1")));
+        if (command.getBoolean("one_try", false)) {
+            builder.retryIf(failure -> false).answerWithin(Waiting.DEADLINE);
+        }
         client = (http == null ? builder : builder.httpClient(http))
                 .token(this::token)
                 .deadline(Duration.ofMillis(command.getLong("deadline_ms", 60_000L)))
@@ -114,6 +120,9 @@ public final class JavaDriver {
 
     private JsonObject run() {
         JsonObject done = JsonObject.of("done", true);
+        if (command.containsKey("warm_gate")) {
+            warmUp();
+        }
         switch (command.getString("op")) {
             case "append" -> append();
             case "calls" -> calls(done);
@@ -138,6 +147,16 @@ public final class JavaDriver {
             default -> throw new IllegalArgumentException(command.getString("op"));
         }
         return done;
+    }
+
+    private void warmUp() {
+        Stream.generate(() ->
+                        CompletableFuture.runAsync(() -> client.tail("warm", 1), task -> new Thread(task).start()))
+                .limit(8)
+                .toList()
+                .forEach(CompletableFuture::join);
+        OUT.println(JsonObject.of("waiting", true));
+        waitAt(command.getString("warm_gate"));
     }
 
     private void append() {
@@ -320,7 +339,10 @@ public final class JavaDriver {
     }
 
     private void waitAtGate() {
-        String gate = command.getString("gate");
+        waitAt(command.getString("gate"));
+    }
+
+    private static void waitAt(String gate) {
         if (gate != null && !Files.exists(Path.of(gate))) {
             Waiting.await().pollInterval(Duration.ofMillis(20)).until(() -> Files.exists(Path.of(gate)));
         }
