@@ -26,7 +26,7 @@ jobs:
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
         part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, copies, releases, memory, crashes,
-               young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, packages]
+               young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, recipes, packages]
     env:
       SEED: ${{ inputs.seed }}
       # The checkout belongs to another user than the container's.

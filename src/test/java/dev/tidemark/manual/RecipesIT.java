@@ -7,9 +7,11 @@ import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.SkippedTests;
+import dev.tidemark.support.client.Api;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -78,6 +80,47 @@ class RecipesIT {
                 Files.readAllLines(folder.resolve("day.csv")).stream()
                         .map(line -> line.replaceFirst("^EVT\\w{11},20\\d\\d-\\d\\d-\\d\\d [\\d:.]+,", ""))
                         .toList());
+    }
+
+    @Test
+    void duckDbFindsALateFieldAndLeavesOutABlank() throws Exception {
+        if (start(SERVER.url(), "sh", "-c", "command -v duckdb").waitFor() != 0) {
+            throw SkippedTests.skip("duckdb isn't installed (conda-forge's package: duckdb-cli)");
+        }
+        String flight = "{\"origin\":\"SFO\",\"delay\":10}";
+        String erased = SERVER.api().append("late", List.of(flight)).json().getString("last");
+        for (int batch = 0; batch < 4; batch++) {
+            assertEquals(
+                    201,
+                    SERVER.api()
+                            .append("late", Collections.nCopies(10_000, flight))
+                            .status());
+        }
+        assertEquals(
+                201,
+                SERVER.api()
+                        .append("late", List.of(flight.replace("}", ",\"gate\":7}")))
+                        .status());
+        Api.Answer erasure = SERVER.api()
+                .send(SERVER.api()
+                        .request(Api.stream("late") + "/events/" + erased)
+                        .DELETE());
+        assertTrue(erasure.status() < 300, erasure::text);
+        String recipe = new Page(
+                        RECIPES.file(), RECIPES.text().substring(RECIPES.text().indexOf(DUCK_DB)))
+                .blocks("sh")
+                .get(0);
+
+        String tidemark = "tidemark() { " + quoted(Command.command(List.of())) + " \"$@\"; }\n";
+        assertEquals(
+                0,
+                start(SERVER.url(), "sh", "-ec", tidemark + recipe.replace("flights", "late"))
+                        .waitFor());
+
+        assertEquals(List.of("origin,delay", "SFO,10.0"), output());
+        List<String> rows = Files.readAllLines(folder.resolve("day.csv"));
+        assertEquals(1 + 40_001, rows.size());
+        assertTrue(rows.get(0).endsWith(",gate"), rows.get(0));
     }
 
     private static String quoted(List<String> words) {
