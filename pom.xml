@@ -54,8 +54,8 @@
     <errorprone.main>-XepDisableAllChecks</errorprone.main>
     <errorprone.tests>-XepExcludedPaths:.*</errorprone.tests>
     <format.phase>none</format.phase>
-    <!-- The tags of the tests that run. The profile slow has all others, except the planted bugs of `.ci/long mutants`. -->
-    <test.unit.tags>!slow &amp; !planted</test.unit.tags>
+    <!-- The tags of the tests that run. The profile slow has all others. -->
+    <test.unit.tags>!slow</test.unit.tags>
     <test.integration.tags>smoke</test.integration.tags>
     <!-- Tests provoke errors. Each class logs to its own *-output.txt in target/surefire-reports or target/failsafe-reports. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -856,7 +856,7 @@
       <properties>
         <test.jvms>4</test.jvms>
         <tidemark.fewJvms>false</tidemark.fewJvms>
-        <test.unit.tags>slow &amp; !planted</test.unit.tags>
+        <test.unit.tags>slow</test.unit.tags>
         <test.integration.tags>!smoke</test.integration.tags>
         <!-- A class may have tests in both runs. -->
         <surefire.reportNameSuffix>slow</surefire.reportNameSuffix>
