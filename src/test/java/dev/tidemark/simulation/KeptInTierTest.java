@@ -105,7 +105,8 @@ class KeptInTierTest {
                 assertTrue(s.figures().tier().warning().contains("empty data directory"));
                 s.kill();
             } else {
-                assertTrue(s.site.tryStart().contains("empty data directory"));
+                String refusal = s.site.tryStart();
+                assertTrue(refusal.contains("empty data directory"), refusal);
             }
 
             assertEquals(objects, List.copyOf(s.world.bucket.keySet()));

@@ -124,6 +124,9 @@ public final class Restore {
 
     private final List<String> leftOut = new ArrayList<>();
 
+    /** True if the store had a shared queue at the last run. */
+    private volatile boolean hasQueue;
+
     /** Messages about the shared queue, if it lacks whole segments or its end. */
     private volatile List<String> missingInQueue = List.of();
 
@@ -351,13 +354,13 @@ public final class Restore {
         }
         // A young stream may have no folder in the store, only entries in the shared queue. Its name is then unknown
         // here. So if there is a shared queue, all journals are restored.
-        boolean hasQueue = wanted.contains(StreamName.SHARED_QUEUE);
+        boolean wantsQueue = wanted.contains(StreamName.SHARED_QUEUE);
         // Unwanted streams are passed off as deleted, which makes this run skip them. MAX_VALUE asks for all events.
         int count = run(
                 root,
                 listing,
                 record -> wanted.contains(record.id().name())
-                                || (hasQueue && record.id().name().isJournal())
+                                || (wantsQueue && record.id().name().isJournal())
                         ? record
                         : record.tombstone(),
                 record -> Long.MAX_VALUE);
@@ -377,7 +380,7 @@ public final class Restore {
                         + record.fixed().spread() + " members; 'tidemark backup' copies a whole spread stream");
             }
         }
-        if (count == 0 && !hasQueue) {
+        if (count == 0 && !wantsQueue) {
             leftOut.addAll(contents.findings());
             throw new IOException(
                     leftOut.isEmpty()
@@ -441,6 +444,7 @@ public final class Restore {
             Path root, TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
         List<BackedUpStream> all = streams(listing, present, neededMs);
+        hasQueue = all.stream().anyMatch(stream -> stream.record().id().name().isShared());
         List<BackedUpStream> streams =
                 all.stream().filter(stream -> !written.contains(stream)).toList();
         forgetAllBut(new HashSet<>(all));
@@ -632,6 +636,7 @@ public final class Restore {
             ArchiveRebuild archive, StreamId id, SegmentChain segments, Position needed, IntConsumer taken)
             throws IOException {
         List<String> damage = new ArrayList<>();
+        boolean mayGoOnInQueue = hasQueue && !id.name().isShared();
         try (archive) {
             // "at" is the position at which the next segment must begin. Pruned segments aren't missing, and neither
             // are the older ones that this restore skips.
@@ -641,7 +646,7 @@ public final class Restore {
                     // A needed segment is missing here. The totals in the next one show how many events are lost.
                     archive.skip();
                 }
-                String found = take(next, needed, archive, taken);
+                String found = take(next, needed, archive, taken, mayGoOnInQueue && next.equals(segments.last()));
                 if (found != null) {
                     damage.add(damaged(next, found));
                 }
@@ -667,9 +672,11 @@ public final class Restore {
      * Writes the needed part of a segment to the archive. Returns a description of its damage; null if there is none.
      *
      * @param taken gets the size of each block
+     * @param mayGoOnInQueue true if the shared queue may have the events after this segment
      * @throws IOException if the store fails, which says nothing about the segment
      */
-    private @Nullable String take(Part part, Position needed, ArchiveRebuild archive, IntConsumer taken)
+    private @Nullable String take(
+            Part part, Position needed, ArchiveRebuild archive, IntConsumer taken, boolean mayGoOnInQueue)
             throws IOException {
         List<String> damage = new ArrayList<>();
         try {
@@ -688,7 +695,10 @@ public final class Restore {
                 }
             });
             // If fewer events have come than the segment's totals count, the rest is archived as lost.
-            archive.compareWith(segment.end());
+            // But a folder that the queue continues must end early instead, because only that shows readers a gap.
+            if (damage.isEmpty() || !mayGoOnInQueue) {
+                archive.compareWith(segment.end());
+            }
         } catch (SegmentCodec.Damaged e) {
             archive.skip();
             damage.add(e.getMessage());
