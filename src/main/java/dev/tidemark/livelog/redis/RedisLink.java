@@ -287,10 +287,13 @@ public final class RedisLink {
     /** Sends a write like {@link #send(Request, long)}, and completes once the required number of replicas have it. */
     Future<@Nullable Response> write(Request request, long bytes) {
         Replicas wanted = replicas;
-        if (wanted != null && wanted.refuseAppends()) {
-            return VertxContexts.failed(context, wanted.refusal(Kind.NOT_NOW));
+        if (wanted == null) {
+            return send(request, bytes, false);
         }
-        return send(request, bytes, wanted != null && !wanted.areMissing());
+        Replicas.Verdict verdict = wanted.judgeUnconfirmed();
+        return verdict == Replicas.Verdict.REFUSED
+                ? VertxContexts.failed(context, wanted.refusal(Kind.NOT_NOW))
+                : send(request, bytes, verdict == Replicas.Verdict.WAITS);
     }
 
     private Future<@Nullable Response> send(Request request, long bytes, boolean replicated) {

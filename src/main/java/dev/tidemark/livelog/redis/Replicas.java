@@ -144,13 +144,18 @@ public final class Replicas {
      */
     Verdict judge(int replicas, int asked) {
         counted(replicas, asked);
-        if (replicas >= required()) {
-            return Verdict.DONE;
+        return replicas >= required() ? Verdict.DONE : judgeUnconfirmed();
+    }
+
+    /** Judges a write that the required replicas haven't confirmed. */
+    Verdict judgeUnconfirmed() {
+        // Asked once. Replicas that began to count as missing between two calls would let the write pass unchecked.
+        if (areMissing()) {
+            return refuses || !mayGoOn() ? Verdict.REFUSED : Verdict.DONE;
         }
-        if (refuseAppends()) {
-            return Verdict.REFUSED;
-        }
-        return areMissing() ? Verdict.DONE : Verdict.WAITS;
+        boolean isStuck =
+                wanted > 0 && hasPassed(laggingSinceNs, MISSING_MS) && (waitsForAll ? !mayGoOn() : mayBeCutOff());
+        return isStuck ? Verdict.REFUSED : Verdict.WAITS;
     }
 
     /** From now on, appends go on without a replica only if the witness allows that. */
@@ -249,9 +254,9 @@ public final class Replicas {
         return asked == null || asked.allowsAppends();
     }
 
-    /** True if the Sentinels should be asked now. */
+    /** True if the Sentinels should be asked now. A single server has no rival, so the replicas that it wants are enough. */
     private boolean isVoteDue() {
-        return needsVote && (counted < 1 || isLagging());
+        return needsVote && (counted < Math.max(1, wanted) || (isLagging() && (waitsForAll || haveWitness())));
     }
 
     private boolean mayBeCutOff() {
@@ -329,10 +334,7 @@ public final class Replicas {
 
     /** True if events are refused now, because replicas are missing or lag. */
     public boolean refuseAppends() {
-        if (areMissing()) {
-            return refuses || !mayGoOn();
-        }
-        return wanted > 0 && hasPassed(laggingSinceNs, MISSING_MS) && (waitsForAll ? !mayGoOn() : mayBeCutOff());
+        return judgeUnconfirmed() == Verdict.REFUSED;
     }
 
     /** The exception for a write while replicas are missing. */

@@ -1,9 +1,14 @@
 package dev.tidemark.livelog.redis;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.runtime.Clock;
+import io.vertx.core.Future;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -22,5 +27,45 @@ class ReplicasTest {
         assertFalse(replicas.areMissing());
         clock.advanceMs(1);
         assertTrue(replicas.areMissing());
+    }
+
+    @Test
+    void noWritePassesInTheMomentInWhichReplicasBecomeMissing() {
+        Clock running = new Clock() {
+            @Override
+            public long wallMs() {
+                return clock.wallMs();
+            }
+
+            @Override
+            public long monotonicNs() {
+                clock.advanceMs(1);
+                return clock.monotonicNs();
+            }
+        };
+        for (long waitedMs = 2_980; waitedMs <= 3_000; waitedMs++) {
+            Replicas refusing = new Replicas(new RedisSettings.Safety(false, false, 1, true, true), false, running);
+            refusing.counted(1, 1);
+            refusing.counted(0, 1);
+            clock.advanceMs(waitedMs);
+
+            assertNotEquals(Replicas.Verdict.DONE, refusing.judge(0, 1), "after " + waitedMs + " ms");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1, true, DONE", "false, 0, false, REFUSED", "true, 1, false, REFUSED"})
+    void onlyAClusterNeedsTheSentinelsWhileTheWantedReplicasConfirm(
+            boolean isCluster, int confirming, boolean keepsConnection, Replicas.Verdict verdict) {
+        Replicas two = new Replicas(new RedisSettings.Safety(false, false, 1, isCluster, false), true, clock);
+        two.expect(2);
+        two.counted(2, 2);
+        two.counted(confirming, 2);
+        clock.advanceMs(3_000);
+
+        assertEquals(
+                keepsConnection, two.vote(() -> Future.succeededFuture(false)).result());
+        assertEquals(verdict == Replicas.Verdict.REFUSED, two.refuseAppends());
+        assertEquals(verdict, two.judge(confirming, two.required()));
     }
 }
