@@ -122,7 +122,7 @@ public final class EventNumbering {
         // So assign no ids until the record is written.
         return reservation.covers(endMs)
                 && !(context.published.isStoringLoss && stream.record().loss(context.stripe.index()) != null)
-                && first.isAllowed();
+                && first.isDecided();
     }
 
     /** True if an append that lacks its ids waits for object storage. */
@@ -197,6 +197,10 @@ public final class EventNumbering {
 
     /** The reason to refuse an append in the stream's present state; null if there is none. */
     private @Nullable Problem refusal(PendingAppend append, long endMs) {
+        Problem ofFirst = first.refusal();
+        if (ofFirst != null) {
+            return ofFirst;
+        }
         List<NewEvent> events = append.events;
         Finish finish = stream.finish();
         Problem last =

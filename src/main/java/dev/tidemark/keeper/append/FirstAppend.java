@@ -1,6 +1,7 @@
 package dev.tidemark.keeper.append;
 
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.stripe.StripeContext;
 import io.vertx.core.Future;
@@ -26,10 +27,16 @@ final class FirstAppend {
         this.context = context;
     }
 
-    /** True if events may be stored. Otherwise begins to copy the stream. */
-    boolean isAllowed() {
+    /** True if an append needn't wait: it may be stored, or gets the {@link #refusal}. Otherwise begins to copy the stream. */
+    boolean isDecided() {
         isKept = isKept || check();
-        return isKept;
+        return isKept || refusal() != null;
+    }
+
+    /** The response to an append after {@link #isDecided}; null if the append may be stored. */
+    @Nullable
+    Problem refusal() {
+        return isKept ? null : context.loop.durability.refusalOfFirstAppend(context.stream);
     }
 
     private boolean check() {
@@ -37,6 +44,9 @@ final class FirstAppend {
         // Without a lag, all replicas have confirmed a write that followed the creation.
         if (!durability.mayLoseNewStreams() || context.stream.newestKnown().isAfter(Position.ZERO)) {
             return true;
+        }
+        if (refusal() != null) {
+            return false;
         }
         if (copy == null || (copy.failed() && context.sinceMs(triedNs) >= RETRY_MS)) {
             triedNs = context.clock.monotonicNs();

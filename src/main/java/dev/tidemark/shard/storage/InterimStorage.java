@@ -5,6 +5,7 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.FoldMetrics;
 import dev.tidemark.keeper.ArchivedState;
@@ -92,6 +93,12 @@ public final class InterimStorage implements Storage {
             @Override
             public boolean mayLoseNewStreams() {
                 return dependencies.liveLog().replicas().needWitness();
+            }
+
+            /** A wait would be in vain, and would hold up the hand-over to the owner that has the archives. */
+            @Override
+            public Problem refusalOfFirstAppend(LiveStream stream) {
+                return InterimLimits.needsTier(stream.name());
             }
         };
     }

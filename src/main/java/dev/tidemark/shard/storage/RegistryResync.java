@@ -106,8 +106,10 @@ final class RegistryResync {
      */
     private Future<Void> register(KeeperStream stream) {
         Supplier<Future<Void>> write = () -> liveLog.register(stream.id(), RecordText.description(stream.record()));
-        return streams.get()
-                .whileUnchanged(stream, () -> streams.get().whileOpen(stream.id(), write))
+        // A new stream without appends has no keeper that would reconnect, and recreate its keys. An opening does that.
+        Future<Void> keys = stream.createdHere() ? stream.open() : Future.succeededFuture();
+        return keys.compose(opened ->
+                        streams.get().whileUnchanged(stream, () -> streams.get().whileOpen(stream.id(), write)))
                 .recover(failure -> stream.isDeleted() ? Future.succeededFuture() : Future.failedFuture(failure));
     }
 }
