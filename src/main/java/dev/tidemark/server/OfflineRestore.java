@@ -128,7 +128,9 @@ public final class OfflineRestore {
             }
             data.fillArchive(restore::run);
             RestoredLastRun.write(data, LastRunFile.read(backup));
-            if (options.acceptsLoss) {
+            if (options.acceptsLoss && restore.lacksList()) {
+                notes.accept("--accept-loss has no effect, because any stream may lack its end");
+            } else if (options.acceptsLoss) {
                 // The last run may have missed events that were appended before it.
                 Set<Generation> unfinished = UnfinishedRunFile.read(backup)
                         .map(UnfinishedRunFile.Unfinished::generations)

@@ -119,6 +119,16 @@ public record Term(String claim, List<String> heirs) {
     }
 
     /**
+     * Removes the copies that {@link #store} has returned. A bucket may refuse to delete young objects, so the first
+     * failure ends the round. Blocking I/O.
+     */
+    public static void removeCopies(ObjectStore store, List<String> outdated) throws IOException {
+        for (String name : outdated) {
+            store.delete(name);
+        }
+    }
+
+    /**
      * The part of a claim's name that identifies its server. One server may store several claims; see {@link
      * TierOwner#storeEnds}.
      */

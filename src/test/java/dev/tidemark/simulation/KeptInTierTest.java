@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,33 @@ class KeptInTierTest {
                 objects.stream()
                         .filter(name -> !s.world.bucket.containsKey(name))
                         .toList());
+    }
+
+    @Test
+    void damageAtTheEndOfAFolderThatTheQueueContinuesIsAGap() throws Exception {
+        play(SERVER_WITH_TIER, ShardScene.YOUNG + " fold_max_lag=1s tier.max_lag=2s", s -> {
+            while (s.objects("s/s/").keySet().stream().noneMatch(name -> name.endsWith(".seg"))) {
+                s.flood("s", 20);
+                s.run(3_000);
+            }
+            s.archive("s", "in the queue");
+            Set<Position> all = s.read("s").byId().keySet();
+            s.stop();
+            String last = s.objects("s/s/").descendingKeySet().stream()
+                    .filter(name -> name.endsWith(".seg"))
+                    .findFirst()
+                    .orElseThrow();
+            byte[] segment = s.world.bucket.get(last);
+            segment[segment.length / 2] ^= 1;
+
+            s.startFromTier();
+
+            ScriptedClient.Read read = s.read("s");
+            assertTrue(read.events().contains("in the queue") && read.events().size() < all.size(), read::toString);
+            all.forEach(event -> assertTrue(
+                    read.byId().containsKey(event) || History.liesIn(read.gaps(), event),
+                    () -> event + " " + read.gaps()));
+        });
     }
 
     @Test

@@ -268,6 +268,23 @@ class ZoneScriptsTest {
     }
 
     @Test
+    void aQuietShardStopsWaitingOnceTheBucketIsBack() throws Exception {
+        play(1, 0, AUTO + FOLDERS, s -> {
+            s.append("s", "one");
+            s.run(10_000);
+            s.world.refusedWrites = "put owner/reserved.*";
+            assertNull(tryAppend(s, s.site.owner, "s"));
+            s.run(1_000);
+            assertTrue(s.site.owner.backend().health().checks().toString().contains("wait for object storage"));
+
+            s.world.refusedWrites = "";
+            s.run(5_000);
+
+            assertFalse(s.site.owner.backend().health().checks().toString().contains("wait for object storage"));
+        });
+    }
+
+    @Test
     void aLateCopyCounts() throws Exception {
         play(1, 0, AUTO + FOLDERS, s -> {
             s.append("s", "one");

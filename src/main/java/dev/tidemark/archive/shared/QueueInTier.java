@@ -2,11 +2,14 @@ package dev.tidemark.archive.shared;
 
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.QueueCopy;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.util.Objects;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,5 +92,10 @@ public final class QueueInTier {
      */
     public Position awaited() {
         return SharedLog.at(Math.max(queue.upkeep().compactedThrough, rows.awaitedThrough));
+    }
+
+    /** True if a copy of any directory's queue has an entry of a wanted stream, up to a position. Blocking I/O. */
+    public static boolean copyHasStream(CopiedPages copy, Position through, Predicate<Generation> isWanted) {
+        return QueueSearch.hasStream(copy, through, isWanted);
     }
 }

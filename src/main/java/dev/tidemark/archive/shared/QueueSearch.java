@@ -9,14 +9,14 @@ import java.nio.ByteBuffer;
 import java.util.function.Predicate;
 
 /** Searches the copy of a shared queue that belongs to no data directory at hand. */
-public final class QueueSearch {
+final class QueueSearch {
     private static final int PAGE_ENTRIES = 1_000;
     private static final int PAGE_BYTES = 1 << 20;
 
     private QueueSearch() {}
 
     /** True if a readable entry up to a position is of one of the wanted streams. Blocking I/O. */
-    public static boolean hasStream(CopiedPages queue, Position through, Predicate<Generation> isWanted) {
+    static boolean hasStream(CopiedPages queue, Position through, Predicate<Generation> isWanted) {
         Position at = Position.ZERO;
         while (at.isBefore(through)) {
             ArchivePage page = queue.read(at, through, PAGE_ENTRIES, PAGE_BYTES, null);

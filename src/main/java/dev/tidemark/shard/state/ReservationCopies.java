@@ -497,16 +497,11 @@ final class ReservationCopies implements Replicas.Witness {
         return requests.call(requested).onSuccess(this::remove).mapEmpty();
     }
 
-    /**
-     * Removes earlier copies while appends go on. A bucket may refuse to delete young objects, so the oldest come
-     * first, and a failure ends the round.
-     */
+    /** Removes earlier copies while appends go on. */
     private void remove(List<String> outdated) {
         if (removal.isComplete() && !outdated.isEmpty()) {
             removal = requests.call(() -> {
-                        for (String name : outdated) {
-                            store.call().delete(name);
-                        }
+                        Term.removeCopies(store.call(), outdated);
                         return outdated;
                     })
                     .onFailure(failure -> LOG.debug("earlier copies of the reservation stay for now", failure));
@@ -534,12 +529,12 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     /**
-     * True if the reservation must be written again: a replica lags and the tier doesn't know that yet, or the run or
+     * True if the reservation must be written again: a replica lags and the last copy is lacking, or the run or
      * its replicas have changed.
      */
     private synchronized boolean isOutdated() {
         Replicas replicas = liveLog.replicas();
-        if (replicas.isLagging() && !isRecorded) {
+        if (replicas.isLagging() && (!isRecorded || waits)) {
             return true;
         }
         // The other changes can wait until all stripes have reconnected.

@@ -54,6 +54,8 @@ final class Inventory {
     /** Records from elsewhere that replace damaged ones, by their folders. */
     private final Map<String, StreamRecord> spares = new HashMap<>();
 
+    private boolean lacksList;
+
     /** A record, or the reason why there is none. */
     private record Read(@Nullable StreamRecord record, String failure) {}
 
@@ -117,6 +119,7 @@ final class Inventory {
         Map<StreamName, BackedUpStream> streams = new TreeMap<>();
         Contents contents = new Contents(new ArrayList<>(), new HashMap<>(), new ArrayList<>(), new ArrayList<>());
         checkList(listing, contents.findings);
+        lacksList = !contents.findings.isEmpty();
         for (Folder folder : folders) {
             StreamRecord stored = record(folder, contents);
             StreamRecord record = stored == null ? null : present.apply(stored);
@@ -133,6 +136,11 @@ final class Inventory {
         }
         contents.streams.addAll(streams.values());
         return contents;
+    }
+
+    /** True if the last listing's {@link ContentList} was missing or damaged, so that any stream may lack its end. */
+    boolean lacksList() {
+        return lacksList;
     }
 
     /** Groups the objects by their streams. The listing is in name order, so a stream's last record is its newest. */

@@ -213,6 +213,11 @@ public final class Restore {
         return List.copyOf(contents.findings());
     }
 
+    /** True if any stream may lack its end, because the store has lost the list of its content. */
+    public boolean lacksList() {
+        return inventory.lacksList();
+    }
+
     /**
      * Gives each stream that was left out a folder with an unreadable record. A server that starts there refuses the
      * stream's name, instead of taking it for unused.

@@ -4,7 +4,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.archive.data.Disk;
-import dev.tidemark.archive.shared.QueueSearch;
+import dev.tidemark.archive.shared.QueueInTier;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
@@ -79,7 +79,7 @@ final class ForeignTier {
         }
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         try {
-            return QueueSearch.hasStream(
+            return QueueInTier.copyHasStream(
                     new CopiedPages(blocks, queue, 0, segments.through()),
                     segments.through(),
                     stream -> generations.contains(stream.toString()));

@@ -5,7 +5,7 @@
  *
  * A partition may cut the old primary's zone off before the promotion. Each owner falls on either side. With REPLICAS=2, a further replica
  * stays in that zone, and confirms all writes. FEWER stands for redis.replicas: 1 then. With REPLICAS=0, nothing is promoted. With
- * SENTINELS, a partition that is the first fault loses no event at all.
+ * SENTINELS, a partition that is the first fault loses no event at all. With NEW_STREAM, the tier doesn't know the stream at first.
  *
  * Any step may wait for ever, as for a bucket that is slow, hangs, or lies beyond the partition. An owner may end at any moment. A request
  * to the tier may arrive after its owner's end. The new primary
@@ -30,7 +30,9 @@
 #define NAMES_RUN lags
 #endif
 #define OWNERS 3
+#ifndef EVENTS
 #define EVENTS 2
+#endif
 
 /* The first owner makes so many, and each later one allows one more. */
 #define RESERVATIONS 2
@@ -59,7 +61,7 @@ bool isInTier;
 #define IS_ELECTED true
 #define MAY_START_ON_OLD true
 #endif
-#ifdef NO_CREATION
+#if defined(NO_CREATION) || !defined(NEW_STREAM)
 #define IS_KEPT true
 #else
 #define IS_KEPT (ids != 0 || creation == KEPT)
@@ -210,9 +212,11 @@ end:
        :: else -> usable = high; recorded = lags; isNewRun = false
        fi }
 
+#ifdef NEW_STREAM
   /* The upload of a new stream's record counts after a listing too. */
   :: d_step { state == SERVING && lags && ids == 0 && creation == NONE -> isInTier = true; creation = LISTING }
   :: d_step { creation == LISTING && !IS_OVER -> creation = KEPT }
+#endif
 
   /* A beat, and an append. */
   :: d_step { state == SERVING && CONNECTED && HAS_REPLICAS -> replicate(); hasLease[me] = true }
@@ -239,7 +243,9 @@ end:
   /* A complete read. `.ci/model` demands that each statement is reached, so also each of these cases. */
   :: atomic { hasLease[me] ->
        assert(((acknowledged & ~ids) >> lostBelow) == 0);
+#ifdef NEW_STREAM
        assert(acknowledged == 0 || ids != 0 || creation != NONE);
+#endif
        assert(promoted || lostBelow == 0);
 #if defined(SENTINELS) && !defined(FEWER)
        assert(hasLagged || (acknowledged & ~ids) == 0);

@@ -206,6 +206,10 @@ class EveryFileIT {
             return;
         }
         try (ServerProcess restored = ServerProcess.start(scene.restored())) {
+            // Only the spoiled file had these records.
+            if (restore.exit() != 0 && isSpoiled && said.contains("repeat their last erasures and deletions")) {
+                server.repeatRemovalsOfYoungStreams(restored);
+            }
             Set<String> lacking = server.check(restored, stream -> restore.exit() != 0 && one.concerns(stream));
             assertOthersAreWhole(one, lacking);
             assertTrue(

@@ -4,6 +4,7 @@ import static dev.tidemark.tier.backup.CopyScene.assertFails;
 import static dev.tidemark.tier.backup.CopyScene.files;
 import static dev.tidemark.tier.backup.CopyScene.verify;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
@@ -97,6 +98,17 @@ class PartialBackupIT {
             scene.backUp(server).succeeded();
             verify(scene.backup()).succeeded();
         }
+    }
+
+    @Test
+    void aCopyWithoutItsListKeepsAllGapsDespiteAcceptLoss() throws IOException {
+        try (ServerProcess server = scene.start()) {
+            backUpInThreeRuns(server);
+        }
+        Disk.deleteTree(scene.backup().resolve("contents"));
+
+        assertFails(scene.restore(scene.backup()), "--accept-loss has no effect");
+        assertFalse(scene.readRestored("s").gaps().isEmpty());
     }
 
     @Test

@@ -83,6 +83,16 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
         assertEquals(2, erased.status() / 100, erased::text);
     }
 
+    /** Does what a restore asks for if the copy has lost the shared queue's newest entries. */
+    void repeatRemovalsOfYoungStreams(ServerProcess server) {
+        var unused = server.api().delete("gone");
+        Read.of(server, "young").events().forEach((id, payload) -> {
+            if (erased.contains(payload)) {
+                erase(server.api(), "young", "/" + id);
+            }
+        });
+    }
+
     /** Makes new copies of the data directory, the tier and the backup. */
     CopyScene copyTo(Path dir) throws IOException, InterruptedException {
         Disk.deleteTree(dir);
