@@ -57,10 +57,15 @@ class KeptInTierTest {
     @Test
     void damageAtTheEndOfAFolderThatTheQueueContinuesIsAGap() throws Exception {
         play(SERVER_WITH_TIER, ShardScene.YOUNG + " fold_max_lag=1s tier.max_lag=2s", s -> {
-            while (s.objects("s/s/").keySet().stream().noneMatch(name -> name.endsWith(".seg"))) {
-                s.flood("s", 20);
-                s.run(3_000);
+            // A large fold goes to the folder alone.
+            s.archive("s", "first");
+            s.flood("s", 2_000);
+            s.fold("s");
+            for (int left = 100; left > 0 && !s.kept("s").isYoung(); left--) {
+                s.archive("s", "small");
+                s.run(2_000);
             }
+            assertTrue(s.kept("s").isYoung());
             s.archive("s", "in the queue");
             Set<Position> all = s.read("s").byId().keySet();
             s.stop();
