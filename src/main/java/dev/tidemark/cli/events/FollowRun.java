@@ -14,6 +14,7 @@ import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.id.Problem;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -29,14 +30,14 @@ final class FollowRun implements Subscriber {
     /** Receives the failure that ends the subscription, on the subscription's thread. */
     Consumer<TidemarkException> onFailure = why -> {};
 
+    /** Set once Tidemark has responded in any way, so that the address is right. The runs of one connection share it. */
+    AtomicBoolean everResponded = new AtomicBoolean();
+
     private final TidemarkClient server;
     private final Terminal terminal;
     private final EventPrinter printer;
     private final WaitLimit waitLimit;
     private boolean everConnected;
-    /** True once Tidemark has responded in any way, so that the address is right. */
-    private boolean everResponded;
-
     private boolean outageReported;
 
     FollowRun(TidemarkClient server, Terminal terminal, EventPrinter printer, WaitLimit waitLimit) {
@@ -122,7 +123,7 @@ final class FollowRun implements Subscriber {
             return false;
         } catch (CompletionException e) {
             if (!everConnected && e.getCause() instanceof TidemarkException refused && refused.status() == 404) {
-                everResponded |= refused.type().startsWith(TIDEMARKS);
+                boolean unused = isRightAddress(refused);
                 return true;
             }
             throw failure(e.getCause());
@@ -130,8 +131,10 @@ final class FollowRun implements Subscriber {
     }
 
     private boolean isRightAddress(TidemarkException why) {
-        everResponded |= why.type().startsWith(TIDEMARKS);
-        return everConnected || everResponded;
+        if (why.type().startsWith(TIDEMARKS)) {
+            everResponded.set(true);
+        }
+        return everConnected || everResponded.get();
     }
 
     static RuntimeException failure(@Nullable Throwable why) {
@@ -152,12 +155,14 @@ final class FollowRun implements Subscriber {
     @Override
     public void connected() {
         everConnected = true;
+        everResponded.set(true);
         outageReported = false;
     }
 
     @Override
     public void waiting() {
         everConnected = true;
+        everResponded.set(true);
         printer.note("there is no such stream yet; waiting for it");
     }
 

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /** {@code tail} for several streams. One stream's failure is printed as a note, and fails the command after the others have ended. */
@@ -56,11 +57,13 @@ final class ManyTailsRun {
         Duration limit = waitLimit.time();
         Follow waiting = limit == null ? from.waiting() : from.waiting(limit);
         CompletableFuture<Void> stopped = new CompletableFuture<>();
+        AtomicBoolean everResponded = new AtomicBoolean();
         try (Subscriptions many = client.subscribeMany()) {
             CompletableFuture<?>[] ends = streams.stream()
                     .map(stream -> {
                         EventPrinter printer = EventPrinter.naming(stream, terminal, form);
                         FollowRun run = new FollowRun(client, terminal, printer, waitLimit);
+                        run.everResponded = everResponded;
                         run.onFailure = why -> note(why, printer, stopped);
                         return many.add(stream, waiting, run).done().exceptionally(noted -> null);
                     })

@@ -8,11 +8,13 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.build.Program;
 import dev.tidemark.support.build.SkippedTests;
 import dev.tidemark.support.build.TestJvms;
-import dev.tidemark.support.client.Api;
 import java.io.File;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -94,6 +96,9 @@ class GatewaysIT {
                 .map(name -> kind + "-" + op + "-" + name + "-events")
                 .toList();
         try (Gateway gateway = new Gateway(kind, home)) {
+            // Traefik listens before it has its routes.
+            URL health = URI.create(gateway.url() + "/health/live").toURL();
+            Waiting.await().until(() -> ((HttpURLConnection) health.openConnection()).getResponseCode() == 200);
             streams.forEach(stream -> server.post(stream, "/events", "application/json", "0"));
             for (int n = 0; n < drivers.size(); n++) {
                 drivers.get(n)
@@ -166,8 +171,6 @@ class GatewaysIT {
             this.home = home;
             configure(true);
             launch();
-            // Traefik listens before it has its routes.
-            Waiting.await().until(() -> new Api(url()).get("/health/live").status() == 200);
         }
 
         String url() {
