@@ -69,7 +69,7 @@ final class LossRules {
         /**
          * Redis's copy of the watermark is above the archive's watermark. That happens if the shared queue's last entry
          * is damaged: recovery takes it for an unfinished write, and drops it. If Redis has trimmed the events of that
-         * entry, only this copy shows that they existed.
+         * entry, only this copy shows that they existed. The same holds if the tier lacks its newest segment.
          */
         WATERMARK_WAS_HIGHER(e -> e.key().copiedWatermark()),
         /**
@@ -135,14 +135,15 @@ final class LossRules {
     }
 
     /**
-     * True if the opening must fetch the watermark from Redis, for {@link EndRule#WATERMARK_WAS_HIGHER}: a young
+     * True if the opening must fetch the watermark from Redis, for {@link EndRule#WATERMARK_WAS_HIGHER}: a
      * stream's key is empty, and no other evidence shows whether its entries were archived.
      */
     static boolean needsCopiedWatermark(StripeEvidence e) {
         LiveLogState key = e.key().state();
         // A fence as the key's last id hides the id of the last entry, so ENTRY_IS_GONE can't apply. An exact
         // acknowledgement or a clean stop would settle the question without a further read.
-        return e.stripe().isYoung()
+        // Stripes share the watermark, so with several it says nothing about one key.
+        return e.stripe().stripes() == 1
                 && !e.acknowledged().isExact()
                 && !e.start().isAllFolded()
                 && key.last().equals(Position.ZERO)
