@@ -93,7 +93,7 @@ class ReservationCopyTest {
         store.putText(TERM.claim(), TierOwner.EMPTY, scratch);
         store.putText("owner/0000000003_0000000000000000006--stopped", TierOwner.EMPTY, scratch);
         TERM.store(store, newest -> newest.next(TERM, 1, 0, 5, "p-0"), scratch);
-        TERM.store(store, newest -> newest.next(TERM, 2, 0, 9, "p-0"), scratch);
+        Term.removeCopies(store, TERM.store(store, newest -> newest.next(TERM, 2, 0, 9, "p-0"), scratch));
         assertEquals(3, store.list("owner/").size());
         assertEquals(9, TERM.confirm(store).copy().highMs());
 
