@@ -266,6 +266,10 @@ public final class AppendRun {
             return true;
         } catch (TidemarkException e) {
             if (isRepeated(e)) {
+                if (!e.type().equals(BODY_CHANGED) && hasHalves(batch)) {
+                    terminal.note("the " + batch.lines().size() + " lines before the stop went in more parts than the"
+                            + " server remembers. They aren't sent again, so the last ones may be missing");
+                }
                 // The earlier process may have sent only the first half.
                 return e.type().equals(BODY_CHANGED) && hasHalves(batch) && sendHalves(batch);
             }

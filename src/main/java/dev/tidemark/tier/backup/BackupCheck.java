@@ -136,9 +136,7 @@ public final class BackupCheck {
         for (StreamRecord record : deleted) {
             TierListing listing = UndeletedView.listingOf(store, StreamObjects.of(record.id()), list);
             Inventory.Contents revived = contentsOf(store, listing);
-            revived.findings().stream()
-                    .filter(what -> !known.contains(what))
-                    .forEach(findings);
+            revived.findings().stream().filter(what -> !known.contains(what)).forEach(findings);
             for (BackedUpStream stream : revived.streams()) {
                 // A spread stream without a cut was deleted during its first backup.
                 if (!BackupMembers.isWhole(stream.record()) || BackupCut.newest(store, record.id()) != null) {
