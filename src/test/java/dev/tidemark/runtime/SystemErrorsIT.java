@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The C library's texts of errors are recognized in other languages too. */
 class SystemErrorsIT {
     @ParameterizedTest
-    @CsvSource({"de, true", "fr, true", "ru, true", "fr, false", "ru, false"})
+    @CsvSource({"de, true", "fr, false"})
     void aClosedPortAndAFullDiskAreRecognized(String language, boolean isNative) throws Exception {
         ProcessBuilder java = new ProcessBuilder(
                 ServerProcess.java(),

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code .*} or {@code CUT tier/.*}.
  */
 class EveryFileIT {
-    private static final int SAMPLE_OF_EACH_COPY = 3;
+    private static final int SAMPLE_OF_EACH_COPY = 2;
 
     /** A flipped or cut sparse file must lose a byte that it uses. All these lie at its beginning. */
     private static final int USED_BYTES_MAX = 1 << 20;

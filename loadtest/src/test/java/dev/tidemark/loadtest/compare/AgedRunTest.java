@@ -101,8 +101,9 @@ class AgedRunTest {
         Report report = new Report("```\nloadtest/compare --aged\n```\n" + text + "\nNATS is v2.\n");
         String page = Section.of("aged").orElseThrow().into("", "aged", report, "1.2.3", "");
         assertFalse(page.contains("not measured"), page);
-        assertTrue(page.contains("has 100.0 roll files, and an event takes 100.0 B"), page);
-        assertTrue(page.contains("takes 1.962 times the CPU time of the young fleet"), page);
-        assertTrue(page.contains("in 10 days, the aged fleet has 10.000 times the devices' inodes"), page);
+        assertTrue(page.contains("| roll files for a device | 50.0 | 100.0 |"), page);
+        assertTrue(page.contains("with 24 events a day takes 100.0 B"), page);
+        assertTrue(page.contains("takes between 1.962 and 1.962 times the CPU time of the young fleet"), page);
+        assertTrue(page.contains("is 1.000 times that of a fleet with the same events in 10 days"), page);
     }
 }
