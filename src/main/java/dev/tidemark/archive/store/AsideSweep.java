@@ -137,7 +137,7 @@ final class AsideSweep {
         copy = null;
         archives.disk().force(scratch.file(cycle));
         owner.underWriteLock(() -> {
-            // An operator may have taken the file away meanwhile.
+            // An operator may have removed the file meanwhile.
             if (Files.exists(file)) {
                 Files.move(
                         scratch.file(cycle), file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);

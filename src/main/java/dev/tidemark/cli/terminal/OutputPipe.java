@@ -5,7 +5,7 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells without a write if the reader of the standard output is gone. Java has no public {@code poll(2)} for a pipe, so this calls the JDK's own, which the jar's
+ * Finds out without a write if the reader of the standard output is gone. Java has no public {@code poll(2)} for a pipe, so this calls the JDK's own, which the jar's
  * manifest opens. Without that access, only a write notices.
  */
 final class OutputPipe {

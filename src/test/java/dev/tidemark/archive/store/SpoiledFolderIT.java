@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What checks, health and sweeps make of a folder whose files were removed, damaged or put back. */
+/** Checks, health and sweeps on a folder whose files were removed, damaged or put back. */
 class SpoiledFolderIT {
     private final ArchiveFiles files = new ArchiveFiles();
     private FileBounds bounds = new FileBounds(4 << 20, 1_000_000);

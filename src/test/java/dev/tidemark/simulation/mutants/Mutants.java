@@ -86,7 +86,7 @@ class Mutants {
                 other);
     }
 
-    /** Whether the message of the failure, or of one of its causes, contains the words. */
+    /** True if the message of the failure, or of one of its causes, contains the words. */
     static boolean says(Throwable failure, String words) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .anyMatch(one -> String.valueOf(one.getMessage()).contains(words));
