@@ -19,6 +19,7 @@ from ._wire import NDJSON, Json, MessageParser, json_of, parse, parse_page, targ
 
 T = TypeVar("T")
 
+USUAL_RETRY_S = 60
 PAUSE_S_MIN = 0.05
 PAUSE_S_MAX = 5.0
 WARNINGS_APART_S = 10.0
@@ -43,7 +44,9 @@ class Backoff:
         self._pause_s = PAUSE_S_MIN
 
     def extend(self, seconds: float) -> None:
-        self._deadline += seconds
+        """Does nothing if the user has chosen a shorter time than the default."""
+        if self._connection.endpoint.retry_for >= USUAL_RETRY_S:
+            self._deadline += seconds
 
     def next_pause_s(self, error: TidemarkError) -> float | None:
         """None if there is no further try."""

@@ -14,7 +14,7 @@ const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'fi
 export function append(stream, value, given) {
   return store(stream, given, options => {
     warnOfUnknown('append', options, APPEND_OPTIONS);
-    return payloadOfOne(value, options.contentType);
+    return payloadOfOne(value, options.contentType, options.finish !== undefined);
   });
 }
 

@@ -27,14 +27,16 @@ const ENVELOPE_CHARS = 36;
 /**
  * @param {unknown} value
  * @param {string | undefined} contentType
+ * @param {boolean} [finishes] true if the request finishes the stream. An empty body is then no event
  * @returns {Payload}
  */
-export function payloadOfOne(value, contentType) {
+export function payloadOfOne(value, contentType, finishes) {
   if (contentType === undefined) return { type: 'application/json', body: jsonOf(value, 'the value'), lines: 1 };
   if (!/^[!-~][ -~]*$/.test(contentType)) throw unusable("the option 'contentType' isn't a media type such as text/plain");
   const binary = value instanceof Blob ? (value.size === 0 ? new Uint8Array() : undefined) : exactBytes(value);
   const body = binary ? new Blob([binary]) : /** @type {Blob} */ (value);
   if (!binary || binary.length > JOINED_BYTES_MAX || NOT_PLAIN_BYTES.test(contentType)) return { type: contentType, body, lines: 0 };
+  if (finishes && binary.length === 0) return { type: contentType, body, lines: 0 };
   // The server refuses an empty body.
   return binary.length > 0 ? { type: contentType, body, lines: 1, binary } : { type: ENVELOPES, body: envelopeOf(binary, contentType), lines: 1, binary };
 }

@@ -77,7 +77,9 @@ export async function retrying(call, { deadlineMs = DEADLINE_MS, signal }) {
  * @returns {Promise<T>}
  */
 export async function reading(call, patientMs, { deadlineMs, signal }, usualDeadlineMs = DEADLINE_MS) {
-  if (deadlineMs !== undefined && deadlineMs <= TIMES.firstRead) return retrying(() => call(patientMs), { deadlineMs, signal });
+  if (deadlineMs !== undefined && deadlineMs <= TIMES.firstRead) {
+    return retrying(() => call(patientMs < Infinity ? patientMs : TIMES.firstRead), { deadlineMs, signal });
+  }
   const until = Date.now() + (deadlineMs ?? usualDeadlineMs);
   try {
     return await call(Math.min(TIMES.firstRead, patientMs));

@@ -1,6 +1,7 @@
 package dev.tidemark.cli.append;
 
 import dev.tidemark.cli.history.ExportNotes;
+import dev.tidemark.cli.logs.Follower;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Appended;
@@ -65,6 +66,9 @@ public final class AppendRun {
     private long batchBytesMax = BATCH_BYTES_MAX;
     private final NetworkRules.BatchSize lineSize = NetworkRules.USUAL.newBatchSize();
     private boolean fitsTheLine = true;
+    /** The number of the first request for the lines that a follower has saved; negative without a follower. */
+    private long chunkSeq = -1;
+
     private long begunNs;
     /** Status of the failure that was reported last; -1 if none was reported since the last stored batch. */
     private int reportedStatus = -1;
@@ -151,6 +155,11 @@ public final class AppendRun {
      */
     void keepBatches() {
         fitsTheLine = false;
+    }
+
+    /** Notes that a follower has saved the next lines. If they are too large, it saves fewer instead. */
+    void beginChunk() {
+        chunkSeq = producer.seq();
     }
 
     int lineBytesMax() {
@@ -266,16 +275,22 @@ public final class AppendRun {
             return true;
         } catch (TidemarkException e) {
             if (isRepeated(e)) {
-                if (!e.type().equals(BODY_CHANGED) && hasHalves(batch)) {
+                if (e.type().equals(BODY_CHANGED)) {
+                    // The earlier process may have sent only the first half.
+                    return hasHalves(batch) && sendHalves(batch);
+                }
+                if (hasHalves(batch)) {
                     terminal.note("the " + batch.lines().size() + " lines before the stop went in more parts than the"
                             + " server remembers. They aren't sent again, so the last ones may be missing");
                 }
-                // The earlier process may have sent only the first half.
-                return e.type().equals(BODY_CHANGED) && hasHalves(batch) && sendHalves(batch);
+                continueAt(producer.seq() + 1);
+                return true;
             }
             if (learnLine(e, batch)) {
-                batch.halves().forEach(this::sendOrSkip);
-                return true;
+                if (!repeating && producer.seq() == chunkSeq) {
+                    throw new Follower.TooLarge();
+                }
+                return sendHalves(batch);
             }
             List<Batch> parts = learnLimit(e) ? batch.split(batchLinesMax, batchBytesMax) : List.of();
             if (parts.size() < 2) {

@@ -165,11 +165,13 @@ final class FollowFileRun {
 
         @Override
         public void send(List<byte[]> lines) {
+            run.beginChunk();
+            long number = line;
             for (byte[] bytes : lines) {
-                line++;
-                run.take(line, bytes);
+                run.take(++number, bytes);
             }
             run.sendLines();
+            line = number;
         }
     }
 }

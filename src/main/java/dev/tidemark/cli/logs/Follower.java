@@ -17,13 +17,22 @@ public final class Follower {
         /** Number of the next request. */
         long seq();
 
-        /** Returns when the lines are stored. */
+        /**
+         * Returns when the lines are stored.
+         *
+         * @throws TooLarge if they must go in several requests
+         */
         void send(List<byte[]> lines);
     }
 
+    /** Two or more lines were too many for one request, and none is stored. */
+    public static final class TooLarge extends RuntimeException {}
+
     private final String stream;
     private final FollowState state;
-    private final GrowingFile file;
+    private final LogFolder folder;
+    private final FollowNotes notes;
+    private GrowingFile file;
     private final FollowState.@Nullable SavedRequest last;
     /** The progress that the state file has as stored; null if that file has a request. */
     private @Nullable Progress settled;
@@ -39,7 +48,9 @@ public final class Follower {
         this.stream = stream;
         this.state = state;
         this.last = last;
-        file = new GrowingFile(folder, last == null ? null : last.progress(), new FollowNotes(folder.path(), notes));
+        this.folder = folder;
+        this.notes = new FollowNotes(folder.path(), notes);
+        file = new GrowingFile(folder, last == null ? null : last.progress(), this.notes);
     }
 
     /**
@@ -61,6 +72,7 @@ public final class Follower {
         if (settled == null && isAtBeginning()) {
             settle(requests);
         }
+        Progress before = file.progress();
         LogLines read = file.next(linesMax, bytesMax, nowNs);
         if (read == null) {
             settle(requests);
@@ -68,7 +80,13 @@ public final class Follower {
         }
         save(requests, read.from(), read.to().offset());
         settled = null;
-        requests.send(read.lines());
+        try {
+            requests.send(read.lines());
+        } catch (TooLarge refused) {
+            // Each request is saved, because a restart can check only the server's last few.
+            file = new GrowingFile(folder, before, notes);
+            return step(requests, Math.max(1, read.lines().size() / 2), bytesMax, nowNs);
+        }
         return true;
     }
 

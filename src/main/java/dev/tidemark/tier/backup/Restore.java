@@ -122,6 +122,9 @@ public final class Restore {
      */
     private final Set<StreamId> withoutEnd = ConcurrentHashMap.newKeySet();
 
+    /** The segments of which no block could be found. */
+    private final Set<Part> unreadable = ConcurrentHashMap.newKeySet();
+
     private final List<String> leftOut = new ArrayList<>();
 
     /** True if the store had a shared queue at the last run. */
@@ -489,7 +492,8 @@ public final class Restore {
                         }
                         if (restored.stream().name().isShared()
                                 && (withoutEnd.contains(restored.stream())
-                                        || !stream.segments().holes().isEmpty())) {
+                                        || !stream.segments().holes().isEmpty()
+                                        || stream.segments().parts().stream().anyMatch(unreadable::contains))) {
                             missingInQueue = restored.after(stream.findings()).damage();
                         }
                         done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
@@ -705,6 +709,7 @@ public final class Restore {
                 archive.compareWith(segment.end());
             }
         } catch (SegmentCodec.Damaged e) {
+            unreadable.add(part);
             archive.skip();
             damage.add(e.getMessage());
         }

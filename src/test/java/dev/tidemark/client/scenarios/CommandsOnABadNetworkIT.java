@@ -65,6 +65,38 @@ class CommandsOnABadNetworkIT {
     }
 
     @Test
+    void aFollowedFileIsStoredOnceAfterAKillBetweenManyParts() throws Exception {
+        List<String> lines = lines(300, 100);
+        String file = Files.write(dir.resolve("parts"), lines).toString();
+        String[] words = {"append", "parts", "--follow-file", file, "--retry-for", "forever", "--url", url};
+        proxy.refuseBodies(3_000, 413);
+        loseResponse(7);
+        try (LineProgram killed = Command.start(words)) {
+            killed.await(
+                    "the outage", command -> String.join("", command.lines()).contains("trying again"));
+            assertTrue(stored("parts").size() < lines.size());
+            killed.close();
+            killed.awaitEnd();
+        }
+
+        proxy.heal();
+        try (LineProgram again = Command.start(words)) {
+            Waiting.await().untilAsserted(() -> assertEquals(lines, stored("parts"), again.lines()::toString));
+        }
+    }
+
+    /** Begins an outage with the loss of a later response. */
+    private void loseResponse(int number) {
+        proxy.lose("\"duplicate\":false", () -> {
+            if (number == 1) {
+                proxy.standIn(502, Integer.MAX_VALUE);
+            } else {
+                loseResponse(number - 1);
+            }
+        });
+    }
+
+    @Test
     void aFollowedFileIsStoredOnceAfterAKillBetweenTwoHalves() throws Exception {
         List<String> lines = lines(20, 1_000);
         String file = Files.write(dir.resolve("log"), lines).toString();

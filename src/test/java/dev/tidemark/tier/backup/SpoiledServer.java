@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
 import dev.tidemark.support.client.PastDays;
@@ -58,6 +59,10 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             scene.backUp(server).succeeded();
 
             ids.addAll(days.archive(api, "long", 50, 0));
+            // The events may still be on their way from the shared queue to the folder.
+            Waiting.await("two long files")
+                    .ignoreExceptions()
+                    .until(() -> PastDays.rollFiles(scene.data(), "long").size() > 1);
             assertEquals(201, api.append("tiny", List.of("\"tiny\"")).status());
             assertEquals(204, api.delete("gone").status());
             Map<String, String> before = new HashMap<>(Read.of(server, "long").events());
