@@ -978,6 +978,11 @@ export async function aTokenThatIsTooLargeIsNamed({ follow, followMany }, stream
   }
 }
 
+export async function aFinishWithAnEmptyBodyStoresNoEvent({ append }, stream, { direct }) {
+  await append(stream, 1, direct);
+  same((await append(stream, new Uint8Array(), { ...direct, contentType: 'a/b', finish: 'done' })).count, 1);
+}
+
 export async function smallBinaryEventsShareRequests({ append, bytesOf, tail }, stream, { direct }) {
   const options = { ...direct, useFetch: true, contentType: 'Application/X-Protobuf; messageType=shop.Paid' };
   const values = numbers(300).map(n => new Uint8Array(n % 3).fill(n));

@@ -85,6 +85,7 @@ class JavaScriptIT {
             "aTokenThatIsTooLargeIsNamed",
             "settingsAreReadChangedAndReset",
             "smallBinaryEventsShareRequests",
+            "aFinishWithAnEmptyBodyStoresNoEvent",
             "aTailIsRepeatedOnceUnlessItHasADeadline",
             "sharedFollowersOutlastAProxyWithoutItsRoute");
     private static final List<String> OF_GROUPS = List.of(
