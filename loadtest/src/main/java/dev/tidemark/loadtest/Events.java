@@ -97,6 +97,11 @@ public final class Events {
         return name;
     }
 
+    /** The number of different events. */
+    public int count() {
+        return all.size();
+    }
+
     /** No event is shorter, so a reader that counts events may skip so many bytes. */
     public int bytesMin() {
         return all.stream().mapToInt(String::length).min().orElseThrow();

@@ -55,9 +55,13 @@ public final class Compare {
     static String command(String... arguments) {
         StringBuilder command = new StringBuilder("loadtest/compare");
         for (int i = 0; i < arguments.length; i++) {
-            boolean file =
-                    i > 0 && List.of("--old", "--jar", "--samples", "--build").contains(arguments[i - 1]);
+            boolean file = i > 0
+                    && List.of("--old", "--jar", "--samples", "--build", "--java-home")
+                            .contains(arguments[i - 1]);
             String word = file ? String.valueOf(Path.of(arguments[i]).getFileName()) : arguments[i];
+            if (file && List.of(arguments).contains("--crowd") && word.endsWith(".jar")) {
+                word = arguments[i - 1].substring(2) + "/target/" + word; // that run needs the jar's checkout
+            }
             command.append(' ').append(word.matches("[\\w.,:=+/-]+") ? word : "'" + word.replace("'", "'\\''") + "'");
         }
         return command.toString();
@@ -76,6 +80,7 @@ public final class Compare {
                     throw new IOException("failed: " + String.join("; ", run.failures()));
                 }
             }
+            case "crowd" -> finish("## A crowd of live pages\n\n" + head + "\n" + new CrowdRun(options).run());
             case "start" -> finish(new StartRun(options).run("## Start and rest\n\n" + head));
             case "fresh" -> finish(new FreshRun(options).run("## A fresh server\n\n" + head));
             case "archive" -> finish(new ArchiveRun(options).run("## Archive\n\n" + head));

@@ -41,6 +41,7 @@ import java.util.stream.IntStream;
  * @param busy what else {@code --streams} measures
  * @param fleet what {@code --fleet} measures
  * @param aged what {@code --aged} measures
+ * @param crowd what {@code --crowd} measures
  * @param sustainedSeconds length of the sustained run into the archive, or of a turn of Tidemark with busy streams
  * @param events how many events the archive holds at least when it is read
  * @param write whether to write them also of a part
@@ -69,6 +70,7 @@ record CompareOptions(
         Busy busy,
         Fleet fleet,
         Aged aged,
+        CrowdOptions crowd,
         int sustainedSeconds,
         int events,
         boolean write) {
@@ -143,6 +145,13 @@ record CompareOptions(
         defaults.put("young-bytes", "4KiB");
         defaults.put("devices", "60");
         defaults.put("days", "60,365");
+        defaults.put("phases", "idle,load,term,kill");
+        defaults.put("rooms", "5000");
+        defaults.put("rate", "1000");
+        defaults.put("idle", "60");
+        defaults.put("hold", "600");
+        defaults.put("after", "10");
+        defaults.put("java-home", System.getProperty("java.home"));
         defaults.put("sustained", "300");
         defaults.put("events", "10000000");
         return defaults;
@@ -174,6 +183,16 @@ record CompareOptions(
               --results FILE         write the report to this file instead, and no section
 
             Other runs, each of which writes its own part with --write:
+              --crowd                live pages in quiet rooms, beside Nchan and --old, each build from its own bin/tidemark
+                                     --rounds is 1, --warm-up 50, --seconds 30. --quick has 100 rooms at 100 events/s
+                --peers LIST         of tidemark,old,nchan,control; default: all but control
+                --phases LIST        of idle,load,hold,term,kill, in the order given; default: all but hold
+                --rooms 5000         each has two pages
+                --rate 1000          events a second, of all rooms together
+                --idle 60            seconds that idle pages are measured
+                --hold 600           hold goes on until the load has run for so many seconds
+                --after 10           seconds of load after a restart
+                --java-home DIR      the servers' Java; --jvm reaches it through JDK_JAVA_OPTIONS
               --streams              without a number: many busy streams. Tidemark's turns take --jit 20 and --sustained 30 seconds; --rounds is 1
                 --shapes LIST        of table,many,groups,backlog; the backlog has --events 2000000
                 --stream-counts LIST the table's numbers of streams; default 1,100,1000,10000
@@ -265,6 +284,11 @@ record CompareOptions(
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
         }
+        boolean crowd = List.of(arguments).contains("--crowd");
+        if (crowd) {
+            values.putAll(Map.of("rounds", "1", "warm-up", "50", "seconds", "30", "payloads", "quakes"));
+            values.put("peers", "tidemark,old,nchan");
+        }
         boolean aged = List.of(arguments).contains("--aged");
         if (aged) {
             values.put("payloads", "quakes");
@@ -285,6 +309,10 @@ record CompareOptions(
             if (arguments[i].equals("--quick")) {
                 values.putAll(Map.of("rounds", "1", "seconds", "1", "warm-up", "1", "jit", "1"));
                 values.putAll(busy ? Map.of("sustained", "2", "events", "20000") : Map.of());
+                values.putAll(
+                        crowd
+                                ? Map.of("rooms", "100", "rate", "100", "idle", "1", "hold", "3", "after", "1")
+                                : Map.of());
                 values.putAll(aged ? Map.of("devices", "4", "days", "10,60") : Map.of());
                 continue;
             }
@@ -329,7 +357,7 @@ record CompareOptions(
                 samples.isEmpty() ? build.resolve("samples") : Path.of(samples),
                 words(values, "payloads", Events.NAMES),
                 Job.parse(value(values, "jobs")),
-                words(values, "peers", PEERS),
+                words(values, "peers", part.equals("crowd") ? CrowdOptions.PEERS : PEERS),
                 words(values, "fsync", FSYNCS),
                 jar,
                 old.isEmpty() ? jar : existing(old),
@@ -353,6 +381,15 @@ record CompareOptions(
                         atLeastOne(values, "period"),
                         value(values, "young-bytes")),
                 Aged.of(values),
+                new CrowdOptions(
+                        words(values, "phases", CrowdOptions.PHASES),
+                        atLeastOne(values, "rooms"),
+                        atLeastOne(values, "rate"),
+                        atLeastOne(values, "idle"),
+                        atLeastOne(values, "hold"),
+                        atLeastOne(values, "after"),
+                        Path.of(value(values, "java-home")).toAbsolutePath(),
+                        arguments(value(values, "jvm"))),
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);

@@ -18,6 +18,7 @@ record ResultsFile(Path file) {
     static final Path REPORTS = Path.of("loadtest/target/reports.md");
     /** Parts in the order in which new ones are put in. */
     static final List<String> PARTS = List.of(
+            "crowd",
             COMPARISON,
             "streams",
             "archive",

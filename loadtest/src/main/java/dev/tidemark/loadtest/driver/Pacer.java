@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -99,6 +100,32 @@ public final class Pacer implements AutoCloseable {
         return answered;
     }
 
+    /**
+     * Sends so many requests on a given schedule, and waits for the last answers. Each counts from when it was due, however late the timer.
+     *
+     * @param mayGo false while the next request must wait for an answer
+     */
+    void send(long count, long firstDueNs, long periodNs, BooleanSupplier mayGo) throws IOException {
+        for (long i = 0; i < count; ) {
+            long due = firstDueNs + i * periodNs;
+            long earlyNs = due - System.nanoTime();
+            if (Thread.currentThread().isInterrupted()) {
+                throw new IOException("the load was interrupted");
+            } else if (earlyNs > 0) {
+                LockSupport.parkNanos(earlyNs);
+            } else if (!free.isEmpty() && mayGo.getAsBoolean()) {
+                free.remove().send(due);
+                i++;
+                hear();
+            } else if (-earlyNs > BEHIND_NS_MAX) {
+                throw new IOException("the server is five minutes behind the load");
+            } else {
+                hear(selector.select(TimeUnit.SECONDS.toMillis(1)));
+            }
+        }
+        awaitAnswers();
+    }
+
     private void awaitAnswers() throws IOException {
         long end = System.nanoTime() + LAST_ANSWERS_NS_MAX;
         while (answered < sent) {
@@ -111,7 +138,11 @@ public final class Pacer implements AutoCloseable {
     }
 
     private void hear() throws IOException {
-        if (selector.selectNow() > 0) {
+        hear(selector.selectNow());
+    }
+
+    private void hear(int selected) throws IOException {
+        if (selected > 0) {
             for (SelectionKey key : selector.selectedKeys()) {
                 ((Connection) key.attachment()).hear();
             }

@@ -13,9 +13,14 @@ final class WebSocketRequests {
     private WebSocketRequests() {}
 
     static byte[] upgrade(String path, int port) {
+        return upgrade(path, port, "");
+    }
+
+    /** @param headers further ones, each with its line end */
+    static byte[] upgrade(String path, int port, String headers) {
         String request = "GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1:" + port
                 + "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                + "Sec-WebSocket-Key: dGlkZW1hcmstY29tcGFyZQ==\r\n\r\n";
+                + headers + "Sec-WebSocket-Key: dGlkZW1hcmstY29tcGFyZQ==\r\n\r\n";
         return request.getBytes(StandardCharsets.US_ASCII);
     }
 

@@ -3,9 +3,11 @@ package dev.tidemark.loadtest.system;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -65,12 +67,20 @@ public final class ProcessFigures {
 
     /** CPU time that the present compiler threads of a JVM have used, in seconds. */
     static double compilerSeconds(long pid) throws IOException {
-        double seconds = 0;
+        return compilerSecondsByThread(pid).values().stream()
+                .mapToDouble(Double::doubleValue)
+                .sum();
+    }
+
+    static Map<Path, Double> compilerSecondsByThread(long pid) throws IOException {
+        Map<Path, Double> seconds = new HashMap<>();
         try (Stream<Path> threads = Files.list(Path.of("/proc", String.valueOf(pid), "task"))) {
             for (Path thread : threads.toList()) {
                 try {
                     String stat = Files.readString(thread.resolve("stat"));
-                    seconds += stat.contains(" CompilerThre") ? cpuSeconds(stat) : 0;
+                    if (stat.contains(" CompilerThre")) {
+                        seconds.put(thread, cpuSeconds(stat));
+                    }
                 } catch (IOException ended) {
                     // The thread has just ended.
                 }

@@ -26,9 +26,12 @@ public final class RedisServer implements AutoCloseable {
     private final ServerProcess process;
     private final SocketAddress address;
     private final int port;
+    private final List<String> command;
 
-    private RedisServer(ServerProcess process, SocketAddress address, int port) {
-        this.process = process;
+    private RedisServer(Path directory, List<String> command, SocketAddress address, int port)
+            throws IOException, InterruptedException {
+        process = ServerProcess.start("Redis", directory, command, Map.of(), () -> answers(address));
+        this.command = command;
         this.address = address;
         this.port = port;
     }
@@ -50,8 +53,16 @@ public final class RedisServer implements AutoCloseable {
         settings.addAll(List.of(more));
         Path file = Files.write(directory.resolve("redis.conf"), settings);
         List<String> command = List.of(binary(jar, directory), file.toString());
-        return new RedisServer(
-                ServerProcess.start("Redis", directory, command, Map.of(), () -> answers(address)), address, port);
+        return new RedisServer(directory, command, address, port);
+    }
+
+    /** Stops it in order, and keeps its data for {@link #startAgain}. */
+    void stop() {
+        process.closeAndKeepDirectory();
+    }
+
+    RedisServer startAgain() throws IOException, InterruptedException {
+        return new RedisServer(directory(), command, address, port);
     }
 
     private static List<String> settings(int port, String fsync) {

@@ -74,12 +74,18 @@ public final class Tidemark implements AutoCloseable {
 
     /** Starts the server on a directory that is removed at the end, whatever is in it already. */
     public static Tidemark start(Start start, Path data) throws IOException, InterruptedException {
-        int port = ServerProcess.freePort();
         List<String> command = new ArrayList<>();
         command.add(javaExecutable());
         command.addAll(start.jvmArguments());
-        command.addAll(List.of("-jar", start.jar().toString(), "serve"));
-        command.addAll(List.of("--port", String.valueOf(port), "--data", data.toString()));
+        command.addAll(List.of("-jar", start.jar().toString()));
+        return start(command, start, data);
+    }
+
+    /** @param program the command up to Tidemark's own arguments */
+    static Tidemark start(List<String> program, Start start, Path data) throws IOException, InterruptedException {
+        int port = ServerProcess.freePort();
+        List<String> command = new ArrayList<>(program);
+        command.addAll(List.of("serve", "--port", String.valueOf(port), "--data", data.toString()));
         command.addAll(start.arguments());
         SocketFactory sockets = start.sockets();
         ServerProcess process = ServerProcess.start(
