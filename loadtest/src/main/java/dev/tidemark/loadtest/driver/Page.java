@@ -37,7 +37,7 @@ final class Page {
     private final int room;
     private final int rooms;
     private long next;
-    private final byte[] cursor = new byte[64];
+    private final byte[] cursor = new byte[128];
     private int cursorLength;
     private boolean upgraded;
     private boolean subscribed;
@@ -161,7 +161,7 @@ final class Page {
     private void keepCursor(byte[] bytes, int from, int to) throws IOException {
         int at = after(beforeCursor, bytes, from, to);
         if (at < 0) {
-            throw failure("got an event without an id: " + text(bytes, from, to));
+            throw failure("got an event without a cursor: " + text(bytes, from, to));
         }
         for (cursorLength = 0; bytes[at] != '"' && bytes[at] != '\n'; at++) {
             cursor[cursorLength++] = bytes[at];

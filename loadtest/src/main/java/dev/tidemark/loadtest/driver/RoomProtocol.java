@@ -22,7 +22,7 @@ public enum RoomProtocol {
 
     /** In an event's message, the cursor follows this text. */
     String beforeCursor() {
-        return this == TIDEMARK ? "\"id\":\"" : "id: ";
+        return this == TIDEMARK ? "\"cursor\":\"" : "id: ";
     }
 
     boolean reportsCaughtUp() {

@@ -73,7 +73,7 @@ class PageTest implements Page.Listener {
     @Test
     void aNewConnectionResumesAfterTheLastWholeEvent() throws IOException {
         read(UPGRADED, event(1), Arrays.copyOf(event(4), 100));
-        assertTrue(upgrade().startsWith("GET /v1/streams/room-1/subscribe?after=EVT1 "));
+        assertTrue(upgrade().startsWith("GET /v1/streams/room-1/subscribe?after=c1 "));
         fails("got event 1 instead of 4", UPGRADED, event(1));
     }
 
@@ -109,7 +109,7 @@ class PageTest implements Page.Listener {
 
     private static byte[] event(long number) {
         String data = Numbered.event("{\"id\":\"" + "x".repeat(300) + "\"}", number);
-        return text("{\"type\":\"event\",\"id\":\"EVT" + number + "\",\"data\":" + data + "}");
+        return text("{\"type\":\"event\",\"id\":\"EVT\",\"cursor\":\"c" + number + "\",\"data\":" + data + "}");
     }
 
     private static byte[] text(String message) {
