@@ -46,7 +46,7 @@ final class Deliveries {
         latenciesMs.recordValue(Math.min(latencyMs, LATENCY_MS_MAX));
     }
 
-    /** How many events every subscriber must have once {@link #isOver}. */
+    /** How many events all rooms together must have once {@link #isOver}. */
     long appended() {
         return appended.get();
     }

@@ -4,7 +4,7 @@ import io.gatling.http.action.ws.WsInboundMessage;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** What one subscriber got: all events, each once, in the order of their ids, and nothing that says otherwise. Its session owns it. */
+/** What one subscriber got: its room's events, each once, in the order of their ids, and nothing that says otherwise. Its session owns it. */
 final class Inbox {
     private static final String EVENT = "{\"type\":\"event\",\"id\":\"";
     private static final int ID_LENGTH = "EVT".length() + 11;
@@ -12,11 +12,15 @@ final class Inbox {
             List.of("{\"type\":\"heartbeat\"", "{\"type\":\"caught_up\"", "{\"type\":\"fell_behind\"");
 
     private final Deliveries deliveries;
+    private final int room;
+    private final int rooms;
     private long received;
     private String last = "";
     private String wrong = "";
 
-    Inbox(Deliveries deliveries) {
+    Inbox(Deliveries deliveries, int room, int rooms) {
+        this.room = room;
+        this.rooms = rooms;
         this.deliveries = deliveries;
     }
 
@@ -47,6 +51,9 @@ final class Inbox {
         if (id.compareTo(last) <= 0) {
             wrong = id + " after " + last;
         }
+        if (!Payloads.isOfRoom(message, room)) {
+            wrong = id + " isn't of room " + room;
+        }
         last = id;
         received++;
         long sentMs = Payloads.sentMs(message);
@@ -58,17 +65,22 @@ final class Inbox {
         return latencyMs;
     }
 
+    /** The room's part of the appends, which go to the rooms in turn. */
+    private long expected() {
+        return (deliveries.appended() + rooms - 1 - room) / rooms;
+    }
+
     /** Whether nothing more is to come. */
     boolean isDone() {
-        boolean all = deliveries.isOver() && received >= deliveries.appended();
+        boolean all = deliveries.isOver() && received >= expected();
         return all || !wrong.isEmpty() || deliveries.isTooLate();
     }
 
     /** Whether it got all that was appended; says on the standard error what is wrong if not. */
     boolean isComplete() {
-        boolean complete = wrong.isEmpty() && received == deliveries.appended();
+        boolean complete = wrong.isEmpty() && received == expected();
         if (!complete) {
-            System.err.println("a subscriber got " + received + " of " + deliveries.appended() + " events; "
+            System.err.println("a subscriber got " + received + " of " + expected() + " events; "
                     + (wrong.isEmpty() ? "nothing else is wrong" : wrong));
         }
         return complete;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class InboxTest {
 
     private final Deliveries deliveries = new Deliveries(2);
-    private final Inbox inbox = new Inbox(deliveries);
+    private final Inbox inbox = new Inbox(deliveries, 0, 1);
 
     private static String event(int number) {
         return "{\"type\":\"event\",\"id\":\"EVT0000000000" + number + "\",\"cursor\":\"1\",\"at\":1,\"data\":"
@@ -57,6 +57,17 @@ class InboxTest {
         appendAll();
         assertTrue(inbox.isDone());
         assertFalse(inbox.isComplete());
+    }
+
+    @Test
+    void onlyTheEventsOfItsOwnRoomAreComplete() {
+        Inbox own = new Inbox(deliveries, 0, 2);
+        Inbox other = new Inbox(deliveries, 1, 2);
+        own.take(messages(event(1)));
+        other.take(messages(event(1)));
+        appendAll();
+        assertTrue(own.isComplete());
+        assertFalse(other.isComplete());
     }
 
     @Test

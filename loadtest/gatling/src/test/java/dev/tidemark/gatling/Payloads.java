@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 final class Payloads {
     private static final int BYTES = 256;
     private static final String HEAD = "{\"t\":\"";
+    private static final String ROOM = "\",\"room\":\"";
     private static final String MIDDLE =
             "\",\"place\":\"81km WNW of Skagway, Alaska\",\"mag\":2.3,\"lon\":-136.5559,\"pad\":\"";
     private static final String TAIL = "\"}";
@@ -15,9 +16,18 @@ final class Payloads {
 
     /** An event that is sent now. */
     static String event() {
+        return event(0);
+    }
+
+    /** The same for one of several rooms. */
+    static String event(int room) {
         String digits = String.valueOf(System.currentTimeMillis());
-        String start = HEAD + "0".repeat(DIGITS - digits.length()) + digits + MIDDLE;
+        String start = HEAD + "0".repeat(DIGITS - digits.length()) + digits + ROOM + room + MIDDLE;
         return start + "x".repeat(BYTES - start.length() - TAIL.length()) + TAIL;
+    }
+
+    static boolean isOfRoom(String text, int room) {
+        return text.contains(ROOM + room + '"');
     }
 
     /** So many events as NDJSON. */
