@@ -159,6 +159,16 @@ public final class AccessControl {
         return open ? everybody : new Caller(this, token);
     }
 
+    /** An object that is replaced whenever tokens or keys change. */
+    public Object version() {
+        return known;
+    }
+
+    long remainingNs(Grant grant) {
+        return TimeUnit.MILLISECONDS.toNanos(
+                grant.untilMs() == Tokens.NEVER ? Long.MAX_VALUE : grant.untilMs() - clock.wallMs());
+    }
+
     boolean isCurrent(Grant grant) {
         return grant.source() == known && (grant.untilMs() == Tokens.NEVER || clock.wallMs() < grant.untilMs());
     }

@@ -134,4 +134,9 @@ public final class Caller {
                     "this needs a token with the right '" + right.name().toLowerCase(Locale.ROOT) + "'");
         }
     }
+
+    /** Time for which the rights of the last check hold, unless {@link AccessControl#version} changes. */
+    public long validNs() {
+        return access.remainingNs(grant);
+    }
 }

@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.TimingWheel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -81,6 +82,10 @@ public final class BackPressure extends ChannelDuplexHandler {
      */
     int writabilityChanges;
 
+    /** Number of flushes. Shows that the client may have bytes to acknowledge. */
+    int flushes;
+
+    private TimingWheel.@Nullable Alarm alarm;
     private boolean isResumeScheduled;
     private boolean requestBegun;
     /** Steps of decoding in this time slice. */
@@ -190,6 +195,7 @@ public final class BackPressure extends ChannelDuplexHandler {
 
     @Override
     public void flush(ChannelHandlerContext here) {
+        flushes++;
         if (halfClosed == null) {
             here.flush();
         } else {
@@ -220,6 +226,11 @@ public final class BackPressure extends ChannelDuplexHandler {
     public void keepsEvents(long bytes) {
         keptBytes = bytes;
         waitsOnHeap(0);
+    }
+
+    /** Wakes this alarm whenever output has to wait. Its visits must call {@link #count}. */
+    public void wakes(TimingWheel.Alarm watcher) {
+        alarm = watcher;
     }
 
     /** The budget of the process. */
@@ -262,6 +273,9 @@ public final class BackPressure extends ChannelDuplexHandler {
      */
     public void count() {
         long waiting = waitingBytes();
+        if (waiting > 0 && alarm != null) {
+            alarm.wake();
+        }
         share.holds(channel.isActive() ? Math.max(0, waiting - heapBytes) + undecodedBytes : 0);
         int most = memory.waitingBytesMax();
         if (waiting > 0 && memory.isScarce() && channel.config().getWriteBufferHighWaterMark() > most) {

@@ -64,9 +64,14 @@ public final class OutputWatch {
         }
         TcpLiveness known = liveness;
         if (known == null) {
-            known = TcpLiveness.of(channel, pingMs, pongMs, nowNs);
+            known = TcpLiveness.of(backPressure, pingMs, pongMs, nowNs);
             liveness = known;
         }
         return known.isLost(nowNs) || (full && mustRead && nowNs - fullSinceNs >= stallMs(pongMs) * 1_000_000);
+    }
+
+    /** Time until the next check of a client for which no output waits. */
+    public long waitNs(long nowNs) {
+        return liveness == null ? TcpLiveness.checkMs(pingMs) * 1_000_000 : liveness.waitNs(nowNs);
     }
 }

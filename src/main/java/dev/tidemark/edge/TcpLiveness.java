@@ -1,6 +1,5 @@
 package dev.tidemark.edge;
 
-import io.netty.channel.Channel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
 import java.util.function.BooleanSupplier;
@@ -13,6 +12,8 @@ import java.util.function.BooleanSupplier;
  * <p>Without the native transport nothing is known, and the peer counts as reachable.
  */
 public final class TcpLiveness {
+    private static final ThreadLocal<EpollTcpInfo> INFO = ThreadLocal.withInitial(EpollTcpInfo::new);
+
     private final BooleanSupplier unanswered;
     private final long checkIntervalNs;
     private final long lostNs;
@@ -38,14 +39,48 @@ public final class TcpLiveness {
      * @param pingMs eight times the interval of checks
      * @param lostMs time without any response after which the machine is lost
      */
-    public static TcpLiveness of(Channel channel, long pingMs, long lostMs, long nowNs) {
-        BooleanSupplier unanswered = () -> channel instanceof EpollSocketChannel socket && isUnanswered(socket);
-        return new TcpLiveness(unanswered, Math.max(1, pingMs / 8), lostMs, nowNs);
+    public static TcpLiveness of(BackPressure output, long pingMs, long lostMs, long nowNs) {
+        return new TcpLiveness(new Probe(output), checkMs(pingMs), lostMs, nowNs);
     }
 
-    private static boolean isUnanswered(EpollSocketChannel socket) {
-        EpollTcpInfo info = socket.isOpen() ? socket.tcpInfo() : new EpollTcpInfo();
-        return info.retransmits() > 0 || info.probes() > 0;
+    /** Time between two checks. */
+    public static long checkMs(long pingMs) {
+        return Math.max(1, pingMs / 8);
+    }
+
+    /** Records a response of the peer, for a caller that pauses its checks. */
+    public void responded() {
+        silent = false;
+    }
+
+    /** Asks the operating system, unless the peer is known to have acknowledged all output. */
+    private static final class Probe implements BooleanSupplier {
+        private final BackPressure output;
+        private int acknowledgedFlushes;
+
+        Probe(BackPressure output) {
+            this.output = output;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            if (acknowledgedFlushes == output.flushes
+                    || !(output.channel instanceof EpollSocketChannel socket)
+                    || !socket.isOpen()) {
+                return false;
+            }
+            EpollTcpInfo info = socket.tcpInfo(INFO.get());
+            boolean isSilent = info.retransmits() > 0 || info.probes() > 0;
+            if (!isSilent && info.unacked() == 0 && info.backoff() == 0 && output.waitingBytes() == 0) {
+                acknowledgedFlushes = output.flushes;
+            }
+            return isSilent;
+        }
+    }
+
+    /** Time until the next check is due. */
+    public long waitNs(long nowNs) {
+        return checkedNs + checkIntervalNs - nowNs;
     }
 
     /** Checks the peer if a check is due. True if the peer hasn't responded for too long. */

@@ -22,6 +22,7 @@ import dev.tidemark.http.forward.RequestForwarder;
 import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.runtime.AlignedTimers;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.search.SearchMetrics;
 import dev.tidemark.spread.SpreadMap;
 import io.netty.channel.ChannelPipeline;
@@ -52,7 +53,9 @@ import org.slf4j.event.Level;
  */
 public final class HttpEdge extends VerticleBase {
     private static final Logger LOG = LoggerFactory.getLogger(HttpEdge.class);
-    private static final long TICK_MS = 100;
+    private static final long TICK_MS = TimingWheel.TICK_MS;
+    /** Smallest step of the wall clock after which all tokens are checked for their expiry. */
+    private static final long CLOCK_STEP_MS = 200;
     /** Interval of ticks while there are no requests, so that a server without load is seldom woken. */
     private static final long TICK_MS_QUIET = 1_000;
     /** Number of ticks that keep the usual interval after the last request. In that time the metrics of open connections fall to zero. */
@@ -69,6 +72,7 @@ public final class HttpEdge extends VerticleBase {
     public final ResponseBuffer responseBuffer = new ResponseBuffer();
 
     private final BodyMemory bodies;
+    private final TimingWheel wheel;
     private final Admission admission;
     private final FollowRoutes follow;
     private final ConsumerRoutes consumers;
@@ -81,6 +85,8 @@ public final class HttpEdge extends VerticleBase {
     private volatile @Nullable HttpServer server;
     private @Nullable RequestForwarder forwarder;
     private boolean stopping;
+    private Object accessVersion;
+    private long clockOffsetMs;
     private Runnable cancelTick = () -> {};
     /** Number of ticks since the last request. */
     private int quietTicks = QUIET_TICKS_MAX;
@@ -109,10 +115,12 @@ public final class HttpEdge extends VerticleBase {
         this.access = access;
         this.limits = limits;
         spreads = backend.spreading() == null ? null : backend.spreading().map();
+        wheel = new TimingWheel(clock.monotonicNs());
+        accessVersion = access.version();
         admission = new Admission(options);
-        follow = new FollowRoutes(backend, limits, options, clock);
+        follow = new FollowRoutes(backend, limits, options, wheel, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
-        liveReads = new LiveReads(limits, follow.metrics, options.timeouts(), clock);
+        liveReads = new LiveReads(limits, follow.metrics, options.timeouts(), wheel, clock);
         DurableRoutes durable = new DurableRoutes(backend, liveReads, options, metrics);
         routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), metrics, clock);
     }
@@ -175,9 +183,10 @@ public final class HttpEdge extends VerticleBase {
     // ---- connections
 
     private void connected(HttpConnection connection) {
-        ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), clock);
+        ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), wheel, clock);
         if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !makesRoom()) {
             connections.refusals.connectionRefused();
+            peer.leaveHttp();
             var unused = peer.channel.close();
             return;
         }
@@ -189,7 +198,7 @@ public final class HttpEdge extends VerticleBase {
         }
         peers.put(connection, peer);
         tickSoon();
-        connection.closeHandler(v -> peers.remove(connection));
+        connection.closeHandler(v -> forget(peer));
         // A client that disconnects is normal, but a lack of memory for a client is an error.
         connection.exceptionHandler(e -> LOG.atLevel(e instanceof Error ? Level.ERROR : Level.DEBUG)
                 .setCause(e)
@@ -224,20 +233,28 @@ public final class HttpEdge extends VerticleBase {
 
     private void tick() {
         long nowNs = clock.monotonicNs();
-        for (ClientConnection peer : List.copyOf(peers.values())) {
-            peer.tick(nowNs);
-        }
-        follow.tick(nowNs);
+        wakeIfRightsChanged(nowNs);
+        wheel.advance(nowNs);
+        follow.tick();
         consumers.tick(nowNs);
-        liveReads.tick(nowNs);
         if (forwarder != null) {
-            forwarder.tick(nowNs);
+            forwarder.tick();
         }
         quietTicks = isBusy() ? 0 : quietTicks + 1;
         if (quietTicks < QUIET_TICKS_MAX) {
             tickIn(TICK_MS);
         } else if (!peers.isEmpty()) {
             tickIn(TICK_MS_QUIET);
+        }
+    }
+
+    private void wakeIfRightsChanged(long nowNs) {
+        Object version = access.version();
+        long offsetMs = clock.wallMs() - nowNs / 1_000_000;
+        if (version != accessVersion || Math.abs(offsetMs - clockOffsetMs) >= CLOCK_STEP_MS) {
+            accessVersion = version;
+            clockOffsetMs = offsetMs;
+            wheel.wakeAll();
         }
     }
 
@@ -315,6 +332,7 @@ public final class HttpEdge extends VerticleBase {
     /** Forgets a connection that isn't an HTTP connection any more. */
     public void forget(ClientConnection peer) {
         peers.remove(peer.connection);
+        peer.leaveHttp();
     }
 
     // ---- shutdown
@@ -329,7 +347,6 @@ public final class HttpEdge extends VerticleBase {
         Promise<Void> quiet = Promise.promise();
         awaitQuiet(quiet, clock.monotonicNs());
         return quiet.future().eventually(() -> {
-            consumers.kill();
             follow.kill();
             if (forwarder != null) {
                 forwarder.kill();

@@ -11,6 +11,7 @@ import dev.tidemark.http.exchange.RequestDecoder;
 import dev.tidemark.http.follow.FrameDecoder;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.TimingWheel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -142,8 +143,8 @@ class BackPressureTest {
     }
 
     private void speakHttp() {
-        ClientConnection peer =
-                new ClientConnection(connection(), connections, HttpOptions.Timeouts.DEFAULT, Clock.system());
+        ClientConnection peer = new ClientConnection(
+                connection(), connections, HttpOptions.Timeouts.DEFAULT, new TimingWheel(0), Clock.system());
         channel.pipeline().removeFirst();
         channel.pipeline().replace(FrameDecoder.class, null, new RequestDecoder(8192, peer));
         channel.pipeline().addFirst(peer.backPressure);

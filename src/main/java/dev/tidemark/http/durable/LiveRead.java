@@ -17,6 +17,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
+import dev.tidemark.runtime.TimingWheel;
 import io.vertx.core.Future;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * to read, and renews the stream's lifetime. Used on the connection's event loop.
  */
 abstract class LiveRead implements Subscriber {
+    /** Interval at which a read renews the lifetime of its stream. */
+    private static final long RENEWAL_NS = 200_000_000;
+
     final Exchange exchange;
     final Reader reader;
     final Request request;
@@ -36,6 +40,7 @@ abstract class LiveRead implements Subscriber {
     private final @Nullable String sentCursor;
     private @Nullable Subscription subscription;
     private long untilNs;
+    private TimingWheel.@Nullable Alarm alarm;
     private Future<Void> renewal = Future.succeededFuture();
 
     /** The parts of a request for a live read. */
@@ -72,6 +77,7 @@ abstract class LiveRead implements Subscriber {
 
     final void follow(long forMs) {
         all.add(this, client);
+        alarm = all.wheel.add(this::visit);
         untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
         exchange.onAbandoned(() -> leave(Closed.CLIENT));
         // A killed client looks like one that has only closed its sending side. Netty reports that outside the Vert.x
@@ -91,6 +97,7 @@ abstract class LiveRead implements Subscriber {
             return false;
         }
         all.metrics.closed(reason);
+        Objects.requireNonNull(alarm).cancel();
         exchange.onInputEnd = null;
         if (subscription != null) {
             subscription.close();
@@ -126,6 +133,11 @@ abstract class LiveRead implements Subscriber {
         if (subscription != null) {
             subscription.drained();
         }
+    }
+
+    private long visit(long nowNs) {
+        tick(nowNs);
+        return RENEWAL_NS;
     }
 
     void tick(long nowNs) {

@@ -5,6 +5,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.follow.FollowMetrics;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -12,19 +13,20 @@ import java.util.Set;
 
 /** The long polls and event streams of one event loop, which owns this object. */
 public final class LiveReads {
-    /** Readers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
-    private static final int TICKS_PER_CHECK = 2;
 
     final ClientLimits limits;
     final FollowMetrics metrics;
     final HttpOptions.Timeouts timeouts;
     final Clock clock;
+    final TimingWheel wheel;
 
     private final Set<LiveRead> waiting = new LinkedHashSet<>();
-    private int ticks;
+
     private boolean stopping;
 
-    public LiveReads(ClientLimits limits, FollowMetrics metrics, HttpOptions.Timeouts timeouts, Clock clock) {
+    public LiveReads(
+            ClientLimits limits, FollowMetrics metrics, HttpOptions.Timeouts timeouts, TimingWheel wheel, Clock clock) {
+        this.wheel = wheel;
         this.limits = limits;
         this.metrics = metrics;
         this.timeouts = timeouts;
@@ -47,12 +49,6 @@ public final class LiveReads {
             limits.unsubscribe(client);
         }
         return was;
-    }
-
-    public void tick(long nowNs) {
-        if (++ticks % TICKS_PER_CHECK == 0) {
-            List.copyOf(waiting).forEach(read -> read.tick(nowNs));
-        }
     }
 
     /** Ends the oldest read and its connection, to make room for a new connection. False if there is none. */

@@ -7,6 +7,7 @@ import dev.tidemark.edge.Connections;
 import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxNetwork;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One HTTP connection and its deadlines: for a request's head, for a body, for discarding a refused body, and for closing. Owned by its event loop, which
- * checks the deadlines with every tick.
+ * visits the connection when one may be due.
  */
 public final class ClientConnection implements Connections.Peer {
     private enum State {
@@ -56,10 +57,17 @@ public final class ClientConnection implements Connections.Peer {
     private long sinceNs;
 
     private final OutputWatch output;
+    private final TimingWheel wheel;
+    private final TimingWheel.Alarm alarm;
     private @Nullable Exchange exchange;
 
     public ClientConnection(
-            HttpConnection connection, Connections connections, HttpOptions.Timeouts timeouts, Clock clock) {
+            HttpConnection connection,
+            Connections connections,
+            HttpOptions.Timeouts timeouts,
+            TimingWheel wheel,
+            Clock clock) {
+        this.wheel = wheel;
         this.connection = connection;
         this.timeouts = timeouts;
         this.clock = clock;
@@ -71,6 +79,8 @@ public final class ClientConnection implements Connections.Peer {
         sinceNs = clock.monotonicNs();
         backPressure = new BackPressure(channel, connections, this::inputEnded);
         output = new OutputWatch(backPressure, timeouts.pingMs(), timeouts.pongMs());
+        alarm = wheel.add(this::visit);
+        backPressure.wakes(alarm);
     }
 
     /** Name of the client's connection: {@code address#number}. */
@@ -88,6 +98,7 @@ public final class ClientConnection implements Connections.Peer {
 
     public void begin(Exchange begun) {
         exchange = begun;
+        alarm.wake();
         begun.response.endHandler(begun.countsBytes() ? v -> countBytes(begun) : onResponseEnd);
     }
 
@@ -114,6 +125,7 @@ public final class ClientConnection implements Connections.Peer {
 
     /** Lets the next request begin, or closes if this was the last one. */
     private void goOnOrClose() {
+        alarm.wake();
         backPressure.keepsEvents(0);
         if (!ending()) {
             backPressure.resumeDecoding();
@@ -180,12 +192,30 @@ public final class ClientConnection implements Connections.Peer {
 
     private void enter(State next) {
         state = next;
+        alarm.wake();
         sinceNs = clock.monotonicNs();
     }
 
     // ---- time
 
-    public void tick(long nowNs) {
+    /** Ends the deadlines of HTTP, because the connection has closed or switched protocols. */
+    public void leaveHttp() {
+        alarm.cancel();
+    }
+
+    private long visit(long nowNs) {
+        tick(nowNs);
+        Exchange current = exchange;
+        if (state != State.OPEN || output.isFull()) {
+            return 0;
+        }
+        if (current == null) {
+            return sinceNs + timeouts.idleMs() * 1_000_000 - nowNs;
+        }
+        return current.onlyAwaitsEvents() ? output.waitNs(nowNs) : 0;
+    }
+
+    private void tick(long nowNs) {
         backPressure.count();
         if (state == State.CLOSING ? isOver(sinceNs, timeouts.closeMs(), nowNs) : isStuck(nowNs)) {
             abort();
@@ -196,12 +226,17 @@ public final class ClientConnection implements Connections.Peer {
         }
     }
 
-    /** Replaces {@link #tick} for a tunnel. The owner's pings detect a lost client only while no output waits, so this checks for stuck output. */
-    public void tickTunnel(long nowNs) {
-        backPressure.count();
-        if (output.isStuck(false, false, nowNs)) {
-            abort();
-        }
+    /** Watches a tunnel for stuck output, because the owner's pings detect a lost client only while no output waits. */
+    public void watchTunnel() {
+        TimingWheel.Alarm tunnel = wheel.add(nowNs -> {
+            backPressure.count();
+            if (output.isStuck(false, false, nowNs)) {
+                abort();
+            }
+            return TimingWheel.IDLE;
+        });
+        backPressure.wakes(tunnel);
+        var unused = channel.closeFuture().addListener(closed -> tunnel.cancel());
     }
 
     /** Closes the connection after the linger time, which begins at the end of the response. */

@@ -184,6 +184,11 @@ public final class Exchange {
         return isResponding() && onInputEnd != null;
     }
 
+    /** True for a follower's request that has no deadline of its own. */
+    boolean onlyAwaitsEvents() {
+        return onInputEnd != null && detour == null && !hasEnded() && !body.isUnderWay();
+    }
+
     /** True if neither the response nor the request's body is under way any more. */
     boolean done() {
         return hasEnded() && (!body.isUnderWay() || response.closed());

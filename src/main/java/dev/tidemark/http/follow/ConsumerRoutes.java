@@ -14,6 +14,7 @@ import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -37,8 +38,6 @@ public final class ConsumerRoutes {
     private final GroupCalls calls;
     private final Set<WaitingTake> takes = new HashSet<>();
     private final Set<ConsumerSession> sessions = new HashSet<>();
-    /** All open sockets, including refused ones until they are closed. */
-    private final Set<WebSocketOutput> sockets = new HashSet<>();
 
     private long tickedNs;
     private boolean stopping;
@@ -67,8 +66,13 @@ public final class ConsumerRoutes {
             }
             WaitingTake waiting = new WaitingTake(exchange, backend.groups(), calls, group, take);
             takes.add(waiting);
+            TimingWheel.Alarm alarm = follow.wheel.add(nowNs -> {
+                waiting.checkRight();
+                return Math.min(TimingWheel.IDLE, exchange.caller().validNs());
+            });
             waiting.start(() -> {
                 takes.remove(waiting);
+                alarm.cancel();
                 if (counts) {
                     limits.unsubscribe(client);
                 }
@@ -80,7 +84,6 @@ public final class ConsumerRoutes {
     /** Upgrades the connection first, and reports any problem on the WebSocket, as for followers. */
     public void webSocket(Exchange exchange) {
         follow.upgrade(exchange, (socket, output) -> {
-            sockets.add(output);
             try {
                 ConsumerSession.Options terms = terms(exchange);
                 String client = exchange.client();
@@ -88,7 +91,10 @@ public final class ConsumerRoutes {
                 ConsumerSession session = new ConsumerSession(
                         output, backend.groups(), calls, clock, terms, () -> limits.unsubscribe(client));
                 sessions.add(session);
-                socket.closeHandler(v -> session.finish());
+                socket.closeHandler(v -> {
+                    sessions.remove(session);
+                    session.finish();
+                });
                 output.listen(new ClientMessages(output, session));
                 if (stopping) {
                     session.end(STOPPING);
@@ -120,9 +126,9 @@ public final class ConsumerRoutes {
                 follow.heartbeatMs(parameters));
     }
 
-    /** True while a socket is open, or a call to the groups is under way. */
+    /** True while a call to the groups is under way. */
     public boolean isBusy() {
-        return calls.isBusy() || sockets.stream().anyMatch(WebSocketOutput::isOpen);
+        return calls.isBusy();
     }
 
     public void tick(long nowNs) {
@@ -131,11 +137,6 @@ public final class ConsumerRoutes {
         }
         tickedNs = nowNs;
         calls.repeat();
-        List.copyOf(takes).forEach(WaitingTake::checkRight);
-        sockets.removeIf(socket -> !socket.isOpen());
-        sockets.forEach(socket -> socket.tick(nowNs));
-        sessions.forEach(session -> session.tick(nowNs));
-        sessions.removeIf(ConsumerSession::isOver);
     }
 
     /** Ends a socket, to make room for a new connection. False if there is none. */
@@ -153,11 +154,6 @@ public final class ConsumerRoutes {
     public void stop() {
         stopping = true;
         List.copyOf(takes).forEach(WaitingTake::withdraw);
-        sessions.forEach(session -> session.end(STOPPING));
-    }
-
-    /** Cuts off the sockets that are still open. */
-    public void kill() {
-        sockets.forEach(WebSocketOutput::kill);
+        List.copyOf(sessions).forEach(session -> session.end(STOPPING));
     }
 }

@@ -22,6 +22,7 @@ import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.http.json.EventIterator;
 import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxContexts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -112,6 +113,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     }
 
     void start() {
+        output.watch(this::visit);
         call(() -> groups.show(terms.group()), group -> {
             if (group.settings().ordered() && group.pending() > 0) {
                 call(this::releaseEarlier, released -> greet(group));
@@ -188,6 +190,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     }
 
     private void taken(Taken taken) {
+        output.wake();
         if (!isPermitted()) {
             // The session's final withdrawal may have overtaken this take.
             withdraw();
@@ -341,9 +344,9 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     // ---- time
 
-    void tick(long nowNs) {
+    private long visit(long nowNs) {
         if (!isPermitted() || !greeted) {
-            return;
+            return TimingWheel.POLL_NS;
         }
         takeIfFree();
         if (!isCheckingHeld && held.size() >= terms.max() && nowNs - lastTakenNs >= FULL_NS) {
@@ -352,6 +355,10 @@ final class ConsumerSession implements ClientMessages.Receiver {
         if (nowNs - lastWriteNs >= terms.heartbeatMs() * 1_000_000 && output.writable()) {
             send(new JsonOut(32).ascii("{\"type\":\"heartbeat\"}"));
         }
+        // Without a take under way, the socket is full or waits for memory.
+        return ticket == 0
+                ? TimingWheel.POLL_NS
+                : Math.min(terms.caller().validNs(), lastWriteNs + terms.heartbeatMs() * 1_000_000 - nowNs);
     }
 
     /** Ends the session if its token was revoked. False if the session is over. */

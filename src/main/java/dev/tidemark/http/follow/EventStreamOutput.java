@@ -7,6 +7,7 @@ import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.runtime.TimingWheel;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.List;
@@ -20,9 +21,12 @@ import org.jspecify.annotations.Nullable;
 final class EventStreamOutput implements ConnectionOutput {
     private final Exchange exchange;
     private final EncodingCache encodings;
+    private final TimingWheel wheel;
+    private TimingWheel.@Nullable Alarm alarm;
     private boolean begun;
 
-    EventStreamOutput(Exchange exchange, EncodingCache encodings) {
+    EventStreamOutput(Exchange exchange, EncodingCache encodings, TimingWheel wheel) {
+        this.wheel = wheel;
         this.exchange = exchange;
         this.encodings = encodings;
     }
@@ -127,6 +131,18 @@ final class EventStreamOutput implements ConnectionOutput {
     void end() {
         if (begin()) {
             exchange.response.end();
+        }
+    }
+
+    @Override
+    public void watch(TimingWheel.Timed session) {
+        alarm = wheel.add(session);
+    }
+
+    @Override
+    public void wake() {
+        if (alarm != null) {
+            alarm.wake();
         }
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class FollowMetrics {
     final LongAdder delivered = new LongAdder();
     final LongAdder encoded = new LongAdder();
-    volatile long waitingBytes;
+    final LongAdder waitingBytes = new LongAdder();
     volatile long parked;
     /** Time from an event's id to its delivery to a follower at the tail. */
     public final DurationHistogram lag = new DurationHistogram();
@@ -97,6 +97,6 @@ public final class FollowMetrics {
 
     /** Bytes that wait for WebSocket clients now. */
     public long waitingBytes() {
-        return waitingBytes;
+        return waitingBytes.sum();
     }
 }

@@ -44,4 +44,7 @@ interface FollowOutput {
 
     /** Reports a problem before anything else was written, in a way that lets browsers reconnect by themselves. Then closes. */
     void failForNow(ProblemJson problem);
+
+    /** Requests a visit of the session at the next tick, because a deadline may have come nearer. */
+    void wake();
 }

@@ -22,6 +22,7 @@ import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.search.SieveCache;
@@ -39,7 +40,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves followers of a stream, over WebSocket or as an event stream. Starts their sessions, and tracks the sessions of this event loop. */
@@ -50,25 +50,28 @@ public final class FollowRoutes {
             "after", "tail", "view", "on_gap", "slow", "heartbeat", "last_event_id", "member", "filter", "wait");
     private static final int HEARTBEAT_SECONDS_MAX = 60;
     private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{22}==");
-    /** Followers are ticked only once in this many ticks, so that thousands of waiting ones cost little. */
-    private static final int TICKS_PER_CHECK = 3;
 
     private static final String STOPPING = "the server is stopping";
 
     public final FollowMetrics metrics = new FollowMetrics();
     final Backend backend;
     final ClientLimits limits;
-    private final HttpOptions options;
+    final TimingWheel wheel;
+    final HttpOptions options;
     final Clock clock;
-    private final EncodingCache encodings = new EncodingCache(metrics);
+    final EncodingCache encodings = new EncodingCache(metrics);
     private final SieveCache sieves = new SieveCache();
     private final Set<FollowSession> followers = new HashSet<>();
-    private final Set<ManyFollows> shared = new HashSet<>();
+    final Set<ManyFollows> shared = new HashSet<>();
+    /** All open WebSockets, also those of consumers and refused ones. */
+    final Set<WebSocketOutput> sockets = new HashSet<>();
+
     private @Nullable Parking parking;
-    private int ticks;
+
     private boolean stopping;
 
-    public FollowRoutes(Backend backend, ClientLimits limits, HttpOptions options, Clock clock) {
+    public FollowRoutes(Backend backend, ClientLimits limits, HttpOptions options, TimingWheel wheel, Clock clock) {
+        this.wheel = wheel;
         this.backend = backend;
         this.limits = limits;
         this.options = options;
@@ -98,7 +101,7 @@ public final class FollowRoutes {
         exchange.request.toWebSocket().onComplete(upgraded -> {
             if (upgraded.succeeded()) {
                 exchange.upgraded();
-                then.accept(upgraded.result(), new WebSocketOutput(upgraded.result(), encodings, options, clock));
+                then.accept(upgraded.result(), new WebSocketOutput(upgraded.result(), this));
             } else {
                 exchange.peer.close();
             }
@@ -130,13 +133,14 @@ public final class FollowRoutes {
         FollowSession session = new FollowSession(output, metrics, exchange.outputMemory(), clock);
         socket.closeHandler(v -> session.finish(Closed.CLIENT));
         output.listen(new ClientMessages(output, session));
+        output.watch(session::visit);
         start(session, exchange, WEB_SOCKET, null);
     }
 
     // ---- event stream
 
     public void eventStream(Exchange exchange) {
-        EventStreamOutput output = new EventStreamOutput(exchange, encodings);
+        EventStreamOutput output = new EventStreamOutput(exchange, encodings, wheel);
         FollowSession session = new FollowSession(output, metrics, exchange.outputMemory(), clock);
         exchange.onAbandoned(() -> session.finish(Closed.CLIENT));
         exchange.onInputEnd = () -> session.onceCaughtUp(() -> {
@@ -144,6 +148,7 @@ public final class FollowRoutes {
             output.end();
         });
         exchange.response.drainHandler(v -> session.withSubscription(Subscription::drained));
+        output.watch(session::visit);
         start(session, exchange, EVENT_STREAM, exchange.onlyHeader("Last-Event-ID"));
     }
 
@@ -191,7 +196,7 @@ public final class FollowRoutes {
         }
         StreamsBody.checkCount(all.size());
         exchange.checkTraffic();
-        EventStreamOutput output = new EventStreamOutput(exchange, encodings);
+        EventStreamOutput output = new EventStreamOutput(exchange, encodings, wheel);
         if (!output.begin()) {
             return;
         }
@@ -226,13 +231,17 @@ public final class FollowRoutes {
      * @param lastEventId position with which a browser resumes; overrides any start in the query
      */
     private void start(FollowSession session, Exchange exchange, List<String> allowed, @Nullable String lastEventId) {
-        followers.add(session);
+
         try {
             StreamName name = exchange.target.stream();
             session.mustStayPermitted(exchange.caller(), name);
             String client = exchange.client();
             limits.subscribe(client);
-            session.whenOver = () -> limits.unsubscribe(client);
+            followers.add(session);
+            session.whenOver = () -> {
+                followers.remove(session);
+                limits.unsubscribe(client);
+            };
             Parameters parameters = Parameters.of(exchange.target.query(), allowed);
             SubscribeRequest request = request(parameters, lastEventId);
             session.heartbeatMs = heartbeatMs(parameters);
@@ -301,34 +310,15 @@ public final class FollowRoutes {
 
     /** True if any follower's connection is still open. */
     public boolean isBusy() {
-        return followers.stream().anyMatch(FollowSession::isOpen)
-                || shared.stream().anyMatch(many -> many.output.isOpen());
+        return !sockets.isEmpty() || !followers.isEmpty() || !shared.isEmpty();
     }
 
-    public void tick(long nowNs) {
+    public void tick() {
         // The caches only help followers that are served at the same moment. Don't keep memory that others may need.
         encodings.clear();
         sieves.clear();
-        ticks++;
-        if (ticks % TICKS_PER_CHECK != 0) {
-            return;
-        }
-        followers.removeIf(follower -> !follower.isOpen());
-        shared.removeIf(many -> many.isOver() && !many.output.isOpen());
-        metrics.waitingBytes =
-                sockets().mapToLong(WebSocketOutput::waitingBytes).sum();
-        metrics.parked = parking == null ? 0 : parking.count();
-        sockets().forEach(socket -> socket.tick(nowNs));
-        followers.forEach(follower -> follower.tick(nowNs));
-        shared.forEach(many -> many.tick(nowNs));
-    }
 
-    private Stream<WebSocketOutput> sockets() {
-        return Stream.concat(
-                        followers.stream().map(one -> one.output),
-                        shared.stream().map(many -> many.output))
-                .filter(WebSocketOutput.class::isInstance)
-                .map(WebSocketOutput.class::cast);
+        metrics.parked = parking == null ? 0 : parking.count();
     }
 
     /**
@@ -353,13 +343,13 @@ public final class FollowRoutes {
     /** Sends every follower its cursor to resume from, and closes. */
     public void stop() {
         stopping = true;
-        followers.forEach(follower -> follower.end(STOPPING));
-        shared.forEach(many -> many.end(STOPPING));
+        List.copyOf(followers).forEach(follower -> follower.end(STOPPING));
+        List.copyOf(shared).forEach(many -> many.end(STOPPING));
     }
 
     /** Cuts off the WebSockets that are still open. */
     public void kill() {
-        sockets().forEach(WebSocketOutput::kill);
+        List.copyOf(sockets).forEach(WebSocketOutput::kill);
         encodings.close();
     }
 }

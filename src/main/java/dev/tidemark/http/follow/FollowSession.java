@@ -20,6 +20,7 @@ import dev.tidemark.http.json.SearchJson;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.search.FoundTail;
 import dev.tidemark.search.SearchSubscriber;
 import java.util.List;
@@ -63,8 +64,12 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     private boolean caughtUp;
     private boolean over;
     private @Nullable Runnable onceCaughtUp;
-    /** Throws once the client may not follow any more. */
-    private Runnable permission = () -> {};
+    /** The client that must keep its right to read {@link #name}. */
+    private @Nullable Caller caller;
+
+    private @Nullable StreamName name;
+    /** Nanoseconds of silence for each of {@link #heartbeatMs}. Sessions differ a little, so that the heartbeats of a crowd drift apart. */
+    private final int silenceNsPerMs = ThreadLocalRandom.current().nextInt(950_000, 1_000_000);
     /** Subscribes again later if there is no such stream; null to end the session then. */
     @Nullable
     Runnable whenAbsent;
@@ -103,6 +108,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
             finish(Closed.FINISHED);
         }
         greeted = true;
+        output.wake();
         generation = stream.generation();
         String session = Long.toHexString(ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE);
         JsonOut json = new JsonOut(1_024).ascii("{\"type\":\"hello\",\"stream\":");
@@ -224,7 +230,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public boolean writable() {
-        heldBack |= memory.isNearlyFull();
+        if (memory.isNearlyFull()) {
+            heldBack = true;
+            output.wake();
+        }
         return !over && !heldBack && output.writable();
     }
 
@@ -267,6 +276,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     /** Runs {@code then} when the client has everything up to now. */
     void onceCaughtUp(Runnable then) {
         onceCaughtUp = then;
+        output.wake();
         if (caughtUp && !over) {
             then.run();
         }
@@ -279,27 +289,38 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
      */
     void mustStayPermitted(Caller by, StreamName name) {
         by.require(Right.READ, name);
-        permission = () -> by.require(Right.READ, name);
+        caller = by;
+        this.name = name;
     }
 
-    void tick(long nowNs) {
+    /** See {@link TimingWheel.Timed#visit}. */
+    long visit(long nowNs) {
+        Caller by = caller;
+        if (over || by == null || name == null) {
+            return TimingWheel.DONE;
+        }
         try {
-            permission.run();
+            by.require(Right.READ, name);
         } catch (Problem missing) {
             fail(missing, null);
-            return;
+            return TimingWheel.DONE;
         }
         if (heldBack && !memory.isNearlyFull()) {
             heldBack = false;
             drained();
         }
+        long silenceNs = (onceCaughtUp == null ? heartbeatMs : LEAVING_HEARTBEAT_MS) * silenceNsPerMs;
+        long waitNs = greeted ? lastWriteNs + silenceNs - nowNs : silenceNs;
+        if (waitNs <= 0 && output.writable()) {
+            sendHeartbeat();
+            waitNs = silenceNs;
+        }
+        return heldBack || waitNs <= 0 ? TimingWheel.POLL_NS : Math.min(waitNs, by.validNs());
+    }
+
+    private void sendHeartbeat() {
         Subscription running = subscription;
-        long silenceMs = onceCaughtUp == null ? heartbeatMs : LEAVING_HEARTBEAT_MS;
-        if (greeted
-                && running != null
-                && nowNs - lastWriteNs >= silenceMs * 1_000_000
-                && output.writable()
-                && wantsHeartbeat.test(running)) {
+        if (running != null && wantsHeartbeat.test(running)) {
             Cursor cursor = running.cursor();
             JsonOut json = new JsonOut(768).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + cursor + "\",\"seam\":");
             json.seam(running.seam()).ascii(",\"live\":\"" + (running.liveLogReachable() ? "ok" : "away") + "\"}");
@@ -315,16 +336,12 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         return over;
     }
 
-    /** True if the connection still belongs to this session. */
-    boolean isOpen() {
-        return !over || output.isOpen();
-    }
-
     /** Ends the session without sending a message. */
     void finish(Closed reason) {
         if (!over) {
             metrics.closed(reason);
             whenOver.run();
+            output.wake();
         }
         Subscription running = subscription;
         over = true;

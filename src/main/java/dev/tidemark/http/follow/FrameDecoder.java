@@ -17,6 +17,8 @@ public final class FrameDecoder extends WebSocket13FrameDecoder {
     private BooleanSupplier hasRoom = () -> false;
     private @Nullable LongMessages skipped;
     private boolean isInFrame;
+    /** True if a pong has come since the last ping. The usual pong only sets this flag, and isn't passed on. */
+    boolean hasPong = true;
 
     public FrameDecoder(boolean compression, BackPressure backPressure) {
         super(WebSocketDecoderConfig.newBuilder()
@@ -41,6 +43,10 @@ public final class FrameDecoder extends WebSocket13FrameDecoder {
                 && (skipped == null
                         || isInFrame
                         || skipped.passes(in, () -> context.fireExceptionCaught(new TooLongFrameException())))) {
+            if (!isInFrame && WebSocketFrames.skipPong(in)) {
+                hasPong = true;
+                return;
+            }
             super.decode(context, in, out);
             isInFrame = out.isEmpty();
         }

@@ -19,6 +19,7 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Context;
@@ -77,10 +78,18 @@ final class ManyFollows implements ClientMessages.Receiver {
         caller = exchange.caller();
         client = exchange.client();
         parking = routes.parking(exchange);
-        scheduler = new ConnectionScheduler(
-                () -> output.writable() && !exchange.outputMemory().isNearlyFull(), VertxLoops.of(context));
+        scheduler = new ConnectionScheduler(this::isWritable, VertxLoops.of(context));
         heartbeatNs = exchange.nowNs();
         polledNs = heartbeatNs;
+        output.watch(this::visit);
+    }
+
+    private boolean isWritable() {
+        if (exchange.outputMemory().isNearlyFull()) {
+            output.wake();
+            return false;
+        }
+        return output.writable();
     }
 
     // ---- messages
@@ -162,7 +171,10 @@ final class ManyFollows implements ClientMessages.Receiver {
             }
         };
         if (waits) {
-            session.whenAbsent = () -> absent.put(name, () -> subscribe.accept(AwaitedStream.fromFirst(request)));
+            session.whenAbsent = () -> {
+                absent.put(name, () -> subscribe.accept(AwaitedStream.fromFirst(request)));
+                output.wake();
+            };
         }
         subscribe.accept(request);
     }
@@ -217,6 +229,7 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     private void renew(String token) {
         caller = exchange.caller(token);
+        output.wake();
         if (goesOn()) {
             new LinkedHashMap<>(sessions).forEach((name, session) -> {
                 try {
@@ -255,11 +268,14 @@ final class ManyFollows implements ClientMessages.Receiver {
 
     // ---- time and the end
 
-    void tick(long nowNs) {
+    private long visit(long nowNs) {
         if (!goesOn()) {
-            return;
+            return TimingWheel.DONE;
         }
-        List.copyOf(sessions.values()).forEach(session -> session.tick(nowNs));
+        long waitNs = caller.validNs();
+        for (FollowSession session : List.copyOf(sessions.values())) {
+            waitNs = Math.min(waitNs, session.visit(nowNs));
+        }
         scheduler.drained();
         long checks = Math.min(POLLS_MAX, (nowNs - polledNs) / POLL_NS);
         polledNs = nowNs;
@@ -274,6 +290,9 @@ final class ManyFollows implements ClientMessages.Receiver {
             heartbeatNs = nowNs;
             output.message("heartbeat", plain("heartbeat"), null);
         }
+        boolean polls = !absent.isEmpty() || exchange.outputMemory().isNearlyFull();
+        return Math.max(
+                TimingWheel.POLL_NS, polls ? 0 : Math.min(waitNs, heartbeatNs + heartbeatMs * 1_000_000 - nowNs));
     }
 
     /** Ends the connection if its token isn't valid any more. Returns false if the connection is over. */
@@ -293,6 +312,8 @@ final class ManyFollows implements ClientMessages.Receiver {
     /** Ends all subscriptions without sending a message. */
     void finish(Closed reason) {
         isOver = true;
+        routes.shared.remove(this);
+        output.wake();
         List.copyOf(sessions.values()).forEach(session -> session.finish(reason));
     }
 

@@ -88,4 +88,9 @@ final class NamedOutput implements FollowOutput {
 
     @Override
     public void finished() {}
+
+    @Override
+    public void wake() {
+        connection.wake();
+    }
 }

@@ -2,6 +2,7 @@ package dev.tidemark.http.follow;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.nio.charset.StandardCharsets;
 import java.util.zip.Deflater;
 
 /**
@@ -20,6 +21,10 @@ public final class WebSocketFrames {
 
     private static final int FINAL_TEXT = 0x81;
     private static final int FINAL_CLOSE = 0x88;
+    private static final int FINAL_PING = 0x89;
+    private static final int FINAL_PONG = 0x8a;
+    private static final byte[] PING_PAYLOAD = "tidemark".getBytes(StandardCharsets.US_ASCII);
+    static final int PING_BYTES = 2 + PING_PAYLOAD.length;
     private static final int MASKED = 0x80;
     private static final int COMPRESSED = 0x40;
     private static final int SHORT_MAX = 125;
@@ -43,6 +48,22 @@ public final class WebSocketFrames {
     /** Writes the head of a text frame. */
     public static void writeTextHead(ByteBuf out, int payloadLength) {
         writeHead(out, FINAL_TEXT, payloadLength);
+    }
+
+    /** Writes a ping of {@link #PING_BYTES}. */
+    static ByteBuf writePing(ByteBuf out) {
+        return out.writeByte(FINAL_PING).writeByte(PING_PAYLOAD.length).writeBytes(PING_PAYLOAD);
+    }
+
+    /** Skips the next frame if it is a whole pong with the length of our ping. */
+    static boolean skipPong(ByteBuf in) {
+        int bytes = PING_BYTES + Integer.BYTES;
+        boolean isPong = in.readableBytes() >= bytes
+                && in.getUnsignedShort(in.readerIndex()) == (FINAL_PONG << 8 | MASKED | PING_PAYLOAD.length);
+        if (isPong) {
+            in.skipBytes(bytes);
+        }
+        return isPong;
     }
 
     /** A close frame as a client sends it. Its mask is 0, which leaves the code as it is. */

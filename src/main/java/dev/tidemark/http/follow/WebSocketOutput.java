@@ -11,7 +11,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.json.JsonOut;
-import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxNetwork;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -22,7 +22,6 @@ import io.netty.handler.codec.http.websocketx.WebSocketFrameAggregator;
 import io.netty.handler.codec.http.websocketx.WebSocketFrameDecoder;
 import io.netty.handler.codec.http.websocketx.extensions.WebSocketExtensionDecoder;
 import io.netty.handler.flush.FlushConsolidationHandler;
-import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ServerWebSocket;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The WebSocket of a follower or a consumer. Text frames are encoded by us and go to the channel as bytes, so that one write carries the frames of many events,
- * and followers share them. Vert.x does everything else: handshake, decoding, pings, close.
+ * and followers share them. Vert.x does everything else: handshake, responses to pings, close.
  *
  * <p>Bytes that the client hasn't read wait in the channel. Above the configured bound {@link #writable} turns false. A peer that doesn't respond to a ping in
  * time is cut off. But a client that reads events slowly may be far from reading the ping. Then {@link TcpLiveness} alone decides whether the client is alive.
@@ -52,6 +51,15 @@ final class WebSocketOutput implements ConnectionOutput {
     private final TcpLiveness pulse;
     private final BackPressure backPressure;
 
+    private final FrameDecoder decoder;
+    private final FollowMetrics metrics;
+    private final TimingWheel.Alarm alarm;
+    private TimingWheel.Timed session = nowNs -> TimingWheel.DONE;
+    /** This socket's part of {@link FollowMetrics#waitingBytes}. */
+    private long countedBytes;
+    /** True during a visit whose first message takes a ping along. */
+    private boolean offersPing;
+
     private boolean closing;
     /** Bytes that waited after the last events of a shared socket. */
     private long eventBytes;
@@ -66,23 +74,32 @@ final class WebSocketOutput implements ConnectionOutput {
     /** True if output has had to wait since the client's last pong. The next ping may then be queued after many events. */
     private boolean slow;
 
-    WebSocketOutput(ServerWebSocket socket, EncodingCache encodings, HttpOptions options, Clock clock) {
+    WebSocketOutput(ServerWebSocket socket, FollowRoutes routes) {
+        HttpOptions options = routes.options;
+        metrics = routes.metrics;
         this.socket = socket;
-        this.encodings = encodings;
+        encodings = routes.encodings;
         timeouts = options.timeouts();
         compression = options.webSocketCompression();
         channel = VertxNetwork.handlerContext(socket);
-        pingedNs = clock.monotonicNs();
-        pulse = TcpLiveness.of(channel.channel(), timeouts.pingMs(), timeouts.pongMs(), pingedNs);
+        pingedNs = routes.clock.monotonicNs();
         channel.channel().config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
         socket.setWriteQueueMaxSize(options.subscriberBufferBytes());
-        socket.pongHandler(pong -> {
-            pongDue = false;
-            slow = false;
-        });
+
         var pipeline = channel.pipeline();
         backPressure = pipeline.get(BackPressure.class);
-        pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", new FrameDecoder(compression, backPressure));
+        pulse = TcpLiveness.of(backPressure, timeouts.pingMs(), timeouts.pongMs(), pingedNs);
+        decoder = new FrameDecoder(compression, backPressure);
+        socket.pongHandler(pong -> decoder.hasPong = true);
+        pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", decoder);
+        alarm = routes.wheel.add(this::visit);
+        backPressure.wakes(alarm);
+        routes.sockets.add(this);
+        var unused = channel.channel().closeFuture().addListener(closed -> {
+            routes.sockets.remove(this);
+            alarm.cancel();
+            countWaiting(0);
+        });
         backPressure.resumeDecoding();
         // A WebSocket ends with a close frame, so a client that just closes its sending side is gone.
         channel.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
@@ -102,11 +119,8 @@ final class WebSocketOutput implements ConnectionOutput {
     /** Prepares the socket for many streams. Their writes share flushes, and the client's messages are read even while the buffer is full. */
     void share() {
         channel.pipeline().addBefore(channel.name(), "flushes", new FlushConsolidationHandler(256, true));
-        channel.pipeline()
-                .get(FrameDecoder.class)
-                .tolerate(() -> waitingBytes()
-                        < Math.max(eventBytes, channel.channel().config().getWriteBufferHighWaterMark())
-                                + RESPONSE_BYTES_MAX);
+        decoder.tolerate(() -> waitingBytes()
+                < Math.max(eventBytes, channel.channel().config().getWriteBufferHighWaterMark()) + RESPONSE_BYTES_MAX);
     }
 
     // ---- output
@@ -136,9 +150,10 @@ final class WebSocketOutput implements ConnectionOutput {
 
     @Override
     public void message(String type, JsonOut message, @Nullable Cursor cursor) {
-        ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()));
+        ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
         WebSocketFrames.writeTextHead(frame, message.length());
-        write(frame.writeBytes(message.array(), 0, message.length()));
+        frame.writeBytes(message.array(), 0, message.length());
+        write(offersPing ? withPing(frame) : frame);
     }
 
     /** Writes whole frames, and releases them. */
@@ -200,6 +215,7 @@ final class WebSocketOutput implements ConnectionOutput {
         }
         closing = true;
         stillWaiting = Long.MAX_VALUE;
+        wake();
         if (!socket.isClosed()) {
             socket.close(code, fit(reason));
         }
@@ -220,22 +236,70 @@ final class WebSocketOutput implements ConnectionOutput {
 
     // ---- time
 
-    /** Checks the deadlines of ping and close. */
-    void tick(long nowNs) {
+    @Override
+    public void watch(TimingWheel.Timed watched) {
+        session = watched;
+    }
+
+    @Override
+    public void wake() {
+        alarm.wake();
+    }
+
+    private long visit(long nowNs) {
         backPressure.count();
+        countWaiting(waitingBytes());
         if (closing) {
             killIfStill(nowNs);
-        } else if (pulse.isLost(nowNs)) {
+            return TimingWheel.POLL_NS;
+        }
+        if (isLost(nowNs)) {
             kill();
-        } else if (waitingBytes() > 0) {
+            return TimingWheel.POLL_NS;
+        }
+        long checkNs = TcpLiveness.checkMs(timeouts.pingMs()) * 1_000_000;
+        // TCP is first asked one check after a ping, and that must be within the interval of pings.
+        long pingNs = timeouts.pingMs() * 1_000_000 - checkNs;
+        boolean mayPing = !pongDue && nowNs - pingedNs >= pingNs / 2;
+        offersPing = mayPing;
+        long waitNs = session.visit(nowNs);
+        if (offersPing && nowNs - pingedNs >= pingNs) {
+            write(withPing(Unpooled.buffer(WebSocketFrames.PING_BYTES)));
+        }
+        offersPing = false;
+        if (mayPing && pongDue) {
+            pingedNs = nowNs;
+            return Math.min(waitNs, checkNs);
+        }
+        return Math.min(waitNs, pongDue || slow ? TimingWheel.POLL_NS : pingedNs + pingNs - nowNs);
+    }
+
+    /** True if the peer is gone. A peer whose pong has come needs no question to TCP. */
+    private boolean isLost(long nowNs) {
+        if (pongDue && decoder.hasPong) {
+            pongDue = false;
+            slow = false;
+            pulse.responded();
+        }
+        if (countedBytes > 0) {
             slow = true;
             pingedNs = nowNs;
-        } else if (pongDue && !slow && nowNs - pingedNs >= timeouts.pongMs() * 1_000_000) {
-            kill();
-        } else if (!pongDue && nowNs - pingedNs >= timeouts.pingMs() * 1_000_000) {
-            pingedNs = nowNs;
-            pongDue = true;
-            socket.writePing(Buffer.buffer("tidemark"));
+        }
+        return ((pongDue || slow) && pulse.isLost(nowNs))
+                || (pongDue && !slow && nowNs - pingedNs >= timeouts.pongMs() * 1_000_000);
+    }
+
+    private ByteBuf withPing(ByteBuf frames) {
+        offersPing = false;
+        pongDue = true;
+        decoder.hasPong = false;
+        return WebSocketFrames.writePing(frames);
+    }
+
+    private void countWaiting(long bytes) {
+        if (bytes != countedBytes) {
+            metrics.waitingBytes.add(bytes - countedBytes);
+            countedBytes = bytes;
         }
     }
 

@@ -220,12 +220,6 @@ final class ForwardedRequest {
         exchange.body.release();
     }
 
-    void tick(long nowNs) {
-        if (upgrades) {
-            exchange.peer.tickTunnel(nowNs);
-        }
-    }
-
     /** Ends a subscription in order. May be called more than once. */
     void end() {
         Runnable ask = askForEnd;
@@ -344,6 +338,7 @@ final class ForwardedRequest {
             owner.close();
         });
         owner.closeHandler(closed -> nodes.vertx.setTimer(LAST_FRAMES_MS, id -> cut()));
+        exchange.peer.watchTunnel();
         exchange.toTunnel(owner::write)
                 .onComplete(
                         client -> {

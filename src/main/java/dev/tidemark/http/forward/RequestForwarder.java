@@ -288,8 +288,7 @@ public final class RequestForwarder {
     }
 
     /** Called with each tick of the edge. */
-    public void tick(long nowNs) {
-        List.copyOf(followers).forEach(follower -> follower.tick(nowNs));
+    public void tick() {
         nodes.closeDeadNodes();
     }
 
