@@ -59,7 +59,7 @@ public final class BackPressure extends ChannelDuplexHandler {
     private static final int SMALL_BYTES_MAX = 64 << 10;
 
     final Channel channel;
-    private final Runnable afterInput;
+    private Runnable afterInput;
     private final ConnectionMemory memory;
     private final ConnectionMemory.Share share;
     private final Lease response;
@@ -133,6 +133,11 @@ public final class BackPressure extends ChannelDuplexHandler {
         } else {
             pipeline.addAfter(pipeline.context(tls).name(), null, this);
         }
+    }
+
+    /** Stops reporting the end of the input. That releases the HTTP connection and its last request after an upgrade. */
+    public void forgetRequests() {
+        afterInput = () -> {};
     }
 
     /** Leaves the connection to a protocol that bounds its own memory. */

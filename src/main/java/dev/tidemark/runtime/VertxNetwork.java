@@ -8,6 +8,7 @@ import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.WebSocketBase;
 import io.vertx.core.http.impl.HttpServerConnection;
+import io.vertx.core.http.impl.websocket.WebSocketImplBase;
 import io.vertx.core.internal.VertxInternal;
 import io.vertx.core.internal.http.WebSocketInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -37,6 +38,11 @@ public final class VertxNetwork {
     /** The place of Vert.x's handler in the pipeline of a TCP socket. */
     public static ChannelHandlerContext handlerContext(NetSocket socket) {
         return ((NetSocketInternal) socket).channelHandlerContext();
+    }
+
+    /** Releases the headers of the handshake, which Vert.x keeps as long as the socket. */
+    public static void releaseHeaders(WebSocketBase socket) {
+        ((WebSocketImplBase<?>) socket).headers(null);
     }
 
     /** The channel of an HTTP/1 connection. */

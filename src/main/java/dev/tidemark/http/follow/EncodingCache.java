@@ -122,8 +122,10 @@ public final class EncodingCache {
     private Encoded of(@Nullable StreamName stream, List<Slice> events) {
         for (Encoded encoded : cached) {
             if (encoded.list == events && Objects.equals(encoded.stream, stream)) {
-                cached.remove(encoded);
-                cached.addFirst(encoded);
+                if (encoded != cached.peekFirst()) {
+                    cached.remove(encoded);
+                    cached.addFirst(encoded);
+                }
                 return encoded;
             }
         }

@@ -100,6 +100,8 @@ final class WebSocketOutput implements ConnectionOutput {
             alarm.cancel();
             countWaiting(0);
         });
+        backPressure.forgetRequests();
+        VertxNetwork.releaseHeaders(socket);
         backPressure.resumeDecoding();
         // A WebSocket ends with a close frame, so a client that just closes its sending side is gone.
         channel.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
