@@ -190,7 +190,7 @@ limits:
   batch_events: auto
   # Connections at the same time. Above that, long-idle connections of clients that have many are closed first.
   # auto: 80 % of the limit for open files (ulimit -n) less 512, but at least 100, and at most one for each 16 KiB of heap.
-  # With resp.port, a quarter of them is for Redis clients.
+  # With resp.port, a quarter of them is for Redis clients. Followers may take nine tenths of the rest.
   connections: auto
   # Streams at the same time; each takes 10 to 20 KB of heap and four files, but see archive.young_bytes. More are refused (429).
   # 1 to 100000000, or auto: 100000, and 10000000 with archive.young_bytes.

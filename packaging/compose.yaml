@@ -19,6 +19,8 @@ services:
     # Above shutdown_timeout (30s), in which the server folds what is open.
     stop_grace_period: 90s
     restart: unless-stopped
+    # Each connection takes an open file.
+    ulimits: {nofile: 65536}
 
 volumes:
   data:

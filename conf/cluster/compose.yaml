@@ -23,6 +23,7 @@ x-node: &node
     s3: {condition: service_healthy}
   healthcheck: {interval: 5s} # with the test of the image
   stop_grace_period: 90s
+  ulimits: {nofile: 65536} # Each connection takes an open file.
 
 x-settings: &settings
   TIDEMARK_RESP_PORT: 8442

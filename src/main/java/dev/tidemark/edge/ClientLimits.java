@@ -2,6 +2,7 @@ package dev.tidemark.edge;
 
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.Clock;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -17,12 +18,17 @@ public final class ClientLimits {
     /** Number of tracked clients above which those are forgotten that owe no bytes. */
     private static final int CLIENTS_MAX = 10_000;
 
+    private static final long WARNING_NS = 60 * SECOND_NS;
+    private static final String SHARED =
+            "; all pages with one token are one client, and without tokens so are all pages behind a proxy";
+
     /** The one limit that all clients of a stream share. */
     public final FilterLimit filters;
 
     private final int subscriptionsMax;
     private final long bytesPerSecond;
     private final Clock clock;
+    private volatile long warnsUntilNs;
     private final Map<String, Integer> subscriptions = new ConcurrentHashMap<>();
     /** Time at which a client has paid for all its bytes, at the speed that is allowed. */
     private final Map<String, Long> paidNs = new ConcurrentHashMap<>();
@@ -37,6 +43,7 @@ public final class ClientLimits {
         this.subscriptionsMax = subscriptionsMax;
         this.bytesPerSecond = bytesPerSecond;
         this.clock = clock;
+        warnsUntilNs = clock.monotonicNs();
     }
 
     // ---- subscriptions
@@ -45,10 +52,11 @@ public final class ClientLimits {
     public void subscribe(String client) {
         if (subscriptions.merge(client, 1, Integer::sum) > subscriptionsMax) {
             unsubscribe(client);
+            warnsUntilNs = clock.monotonicNs() + WARNING_NS;
             throw new Problem(
                             Problem.Kind.LIMIT_REACHED,
                             "this client has " + subscriptionsMax
-                                    + " subscriptions, and no more are allowed (limits.subscriptions)")
+                                    + " subscriptions, and no more are allowed (limits.subscriptions)" + SHARED)
                     .with("limit", "limits.subscriptions")
                     .with("max", subscriptionsMax);
         }
@@ -56,6 +64,14 @@ public final class ClientLimits {
 
     public void unsubscribe(String client) {
         subscriptions.computeIfPresent(client, (same, count) -> count == 1 ? null : count - 1);
+    }
+
+    /** A sentence for the operator if a subscription was refused within the last minute. */
+    public List<String> warnings() {
+        return clock.monotonicNs() - warnsUntilNs < 0
+                ? List.of("a client was refused more than " + subscriptionsMax + " subscriptions (limits.subscriptions)"
+                        + SHARED)
+                : List.of();
     }
 
     // ---- bytes

@@ -21,6 +21,7 @@ public final class Connections {
 
     public final ConnectionMemory memory;
     public final RefusalLog refusals;
+    public final FollowerPlaces places;
 
     private final int max;
     private final AtomicInteger open = new AtomicInteger();
@@ -44,6 +45,7 @@ public final class Connections {
     public Connections(int max, ConnectionMemory memory, RefusalLog refusals) {
         this.refusals = refusals;
         this.max = max;
+        places = new FollowerPlaces(max, memory.clock);
         this.memory = memory;
     }
 

@@ -55,6 +55,10 @@ public final class RefusalLog {
         }
     }
 
+    public void followerRefused(String why) {
+        refused(RefusalCause.CONNECTIONS, "followers", why);
+    }
+
     public void connectionRefused() {
         refused(
                 RefusalCause.CONNECTIONS,

@@ -118,7 +118,7 @@ public final class HttpEdge extends VerticleBase {
         wheel = new TimingWheel(clock.monotonicNs());
         accessVersion = access.version();
         admission = new Admission(options);
-        follow = new FollowRoutes(backend, limits, options, wheel, clock);
+        follow = new FollowRoutes(backend, limits, connections.places, options, wheel, clock);
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
         liveReads = new LiveReads(limits, follow.metrics, options.timeouts(), wheel, clock);
         DurableRoutes durable = new DurableRoutes(backend, liveReads, options, metrics);
@@ -159,7 +159,6 @@ public final class HttpEdge extends VerticleBase {
         }
         return server.setHost(options.host())
                 .setPort(options.port())
-                .setAcceptBacklog(1_024)
                 .setTcpKeepAlive(true)
                 .setStrictThreadMode(true)
                 .setHttp2ClearTextEnabled(false)
@@ -184,7 +183,7 @@ public final class HttpEdge extends VerticleBase {
 
     private void connected(HttpConnection connection) {
         ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), wheel, clock);
-        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !makesRoom()) {
+        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !follow.cutsClosingSocket()) {
             connections.refusals.connectionRefused();
             peer.leaveHttp();
             var unused = peer.channel.close();
@@ -203,13 +202,6 @@ public final class HttpEdge extends VerticleBase {
         connection.exceptionHandler(e -> LOG.atLevel(e instanceof Error ? Level.ERROR : Level.DEBUG)
                 .setCause(e)
                 .log("a connection failed"));
-    }
-
-    private boolean makesRoom() {
-        return follow.makesRoom()
-                || consumers.makesRoom()
-                || liveReads.makesRoom()
-                || (forwarder != null && forwarder.makesRoom());
     }
 
     /** True while a request or a subscription is under way. */

@@ -144,7 +144,6 @@ public final class RespEdge extends VerticleBase {
         return listening
                 .setHost(options.host())
                 .setPort(options.port())
-                .setAcceptBacklog(1_024)
                 .setTcpKeepAlive(true)
                 .setTcpNoDelay(true);
     }

@@ -114,7 +114,8 @@ final class Edges {
 
     /** See {@link AccessControl#warnings}. */
     List<String> warnings() {
-        return access.warnings();
+        return Stream.concat(access.warnings().stream(), limits.warnings().stream())
+                .toList();
     }
 
     /** Adds the check and the metric of the port for Redis clients. */

@@ -43,6 +43,11 @@ public final class Nginx implements AutoCloseable {
 
     /** @param http the inside of the section {@code http}; a free port takes the place of its {@code listen 80} */
     public Nginx(Path dir, String http) throws IOException {
+        this("events {}", dir, http);
+    }
+
+    /** @param main the section {@code events}, and other directives outside {@code http} */
+    Nginx(String main, Path dir, String http) throws IOException {
         String nginx = Program.NGINX.path();
         Path home = Files.createTempDirectory(Files.createDirectories(dir), "nginx");
         port = TestJvms.freePort();
@@ -51,7 +56,7 @@ public final class Nginx implements AutoCloseable {
                 master_process off;
                 pid HOME/pid;
                 error_log stderr warn;
-                events {}
+                %s
                 http {
                   access_log off;
                   client_body_temp_path HOME/body;
@@ -62,7 +67,7 @@ public final class Nginx implements AutoCloseable {
                   %s
                 }
                 """.replace("HOME", home.toString())
-                .formatted(http.replace("listen 80", "listen 127.0.0.1:" + port)));
+                .formatted(main, http.replace("listen 80", "listen 127.0.0.1:" + port)));
         process = new ProcessBuilder(
                         nginx,
                         "-p",

@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.http.HttpOptions;
+import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
@@ -76,6 +77,9 @@ abstract class LiveRead implements Subscriber {
     }
 
     final void follow(long forMs) {
+        if (!exchange.takesPlace(this::endWithoutPlace)) {
+            return;
+        }
         all.add(this, client);
         alarm = all.wheel.add(this::visit);
         untilNs = all.clock.monotonicNs() + forMs * 1_000_000;
@@ -108,6 +112,18 @@ abstract class LiveRead implements Subscriber {
     final void endFor(Closed reason) {
         if (leave(reason)) {
             exchange.guard(this::end);
+        }
+    }
+
+    private void endWithoutPlace(String why, long retryMs) {
+        if (subscription != null) {
+            endAndDisconnect();
+        } else if (Accept.of(exchange.request.getHeader("accept")) == Accept.EVENT_STREAM) {
+            // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
+            exchange.peer.abort();
+        } else {
+            exchange.refuseAndClose(
+                    ProblemJson.of(new Problem(Problem.Kind.UNAVAILABLE, why).with("retry_after_ms", retryMs)));
         }
     }
 

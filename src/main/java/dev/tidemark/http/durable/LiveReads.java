@@ -8,7 +8,6 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.TimingWheel;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 
 /** The long polls and event streams of one event loop, which owns this object. */
@@ -49,13 +48,6 @@ public final class LiveReads {
             limits.unsubscribe(client);
         }
         return was;
-    }
-
-    /** Ends the oldest read and its connection, to make room for a new connection. False if there is none. */
-    public boolean makesRoom() {
-        Optional<LiveRead> oldest = waiting.stream().findFirst();
-        oldest.ifPresent(LiveRead::endAndDisconnect);
-        return oldest.isPresent();
     }
 
     /** Ends all reads. Their clients resume with their offsets. */

@@ -4,6 +4,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.access.Caller;
 import dev.tidemark.edge.BackPressure;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FollowerPlaces;
 import dev.tidemark.edge.OutputWatch;
 import dev.tidemark.http.HttpOptions;
 import dev.tidemark.runtime.Clock;
@@ -60,6 +61,7 @@ public final class ClientConnection implements Connections.Peer {
     private final TimingWheel wheel;
     private final TimingWheel.Alarm alarm;
     private @Nullable Exchange exchange;
+    private FollowerPlaces.@Nullable Place place;
 
     public ClientConnection(
             HttpConnection connection,
@@ -113,6 +115,16 @@ public final class ClientConnection implements Connections.Peer {
         return known;
     }
 
+    /** This connection's claim to a follower's place. The place is freed when a response ends or the connection closes. */
+    FollowerPlaces.Place place(FollowerPlaces places) {
+        if (place == null) {
+            FollowerPlaces.Place own = places.place();
+            place = own;
+            var unused = channel.closeFuture().addListener(closed -> own.release());
+        }
+        return place;
+    }
+
     /** True if a request or its response is still under way. */
     public boolean busy() {
         return exchange != null && !exchange.done();
@@ -125,6 +137,9 @@ public final class ClientConnection implements Connections.Peer {
 
     /** Lets the next request begin, or closes if this was the last one. */
     private void goOnOrClose() {
+        if (place != null && exchange != null && exchange.response.getStatusCode() != 101) {
+            place.release();
+        }
         alarm.wake();
         backPressure.keepsEvents(0);
         if (!ending()) {

@@ -4,6 +4,7 @@ import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
+import dev.tidemark.edge.FollowerPlaces;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
@@ -27,6 +28,7 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.net.NetSocket;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -140,6 +142,24 @@ public final class Exchange {
     /** The client for {@link ClientLimits}: its token, or its address where there is none. */
     public String client() {
         return edge.access.isOpen() ? peer.address : "token " + caller().name();
+    }
+
+    /**
+     * Takes one of the {@link FollowerPlaces}. False if there is none.
+     *
+     * @param end gets the reason and a wait in milliseconds, if the follower is refused now or loses its place later
+     */
+    public boolean takesPlace(BiConsumer<String, Long> end) {
+        // The place outlives an upgrade, so it must not refer to this exchange.
+        FollowerPlaces places = edge.connections.places;
+        Context own = context;
+        Handler<Void> refuse = v -> end.accept(places.refusal(), places.retryMsWhenFull());
+        if (!peer.channel.isOpen() || peer.place(places).take(client(), () -> own.runOnContext(refuse))) {
+            return true;
+        }
+        edge.connections.refusals.followerRefused(places.refusal());
+        refuse.handle(null);
+        return false;
     }
 
     boolean countsBytes() {

@@ -97,8 +97,8 @@ public final class ConsumerRoutes {
                 });
                 output.listen(new ClientMessages(output, session));
                 if (stopping) {
-                    session.end(STOPPING);
-                } else {
+                    session.end(STOPPING, follow.places.retryMsAtStop());
+                } else if (exchange.takesPlace(session::end)) {
                     session.start();
                 }
             } catch (RuntimeException e) {
@@ -139,21 +139,10 @@ public final class ConsumerRoutes {
         calls.repeat();
     }
 
-    /** Ends a socket, to make room for a new connection. False if there is none. */
-    public boolean makesRoom() {
-        for (ConsumerSession session : sessions) {
-            if (!session.isOver()) {
-                session.end("there are too many connections");
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Ends all waits, and releases the events that the sockets hold. */
     public void stop() {
         stopping = true;
         List.copyOf(takes).forEach(WaitingTake::withdraw);
-        List.copyOf(sessions).forEach(session -> session.end(STOPPING));
+        List.copyOf(sessions).forEach(session -> session.end(STOPPING, follow.places.retryMsAtStop()));
     }
 }

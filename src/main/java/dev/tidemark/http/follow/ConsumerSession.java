@@ -411,7 +411,7 @@ final class ConsumerSession implements ClientMessages.Receiver {
     }
 
     /** Ends the session, because the server shuts down or has no room for it any more. */
-    void end(String why) {
-        fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect"));
+    void end(String why, long retryMs) {
+        fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect").with("retry_after_ms", retryMs));
     }
 }

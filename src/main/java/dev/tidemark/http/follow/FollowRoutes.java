@@ -2,6 +2,7 @@ package dev.tidemark.http.follow;
 
 import dev.tidemark.backend.Backend;
 import dev.tidemark.edge.ClientLimits;
+import dev.tidemark.edge.FollowerPlaces;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Problem;
@@ -31,6 +32,7 @@ import io.vertx.core.http.ServerWebSocket;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,6 +57,7 @@ public final class FollowRoutes {
 
     public final FollowMetrics metrics = new FollowMetrics();
     final Backend backend;
+    final FollowerPlaces places;
     final ClientLimits limits;
     final TimingWheel wheel;
     final HttpOptions options;
@@ -65,12 +68,21 @@ public final class FollowRoutes {
     final Set<ManyFollows> shared = new HashSet<>();
     /** All open WebSockets, also those of consumers and refused ones. */
     final Set<WebSocketOutput> sockets = new HashSet<>();
+    /** The WebSockets that wait for the client's close frame, oldest first. */
+    final Set<WebSocketOutput> closingSockets = new LinkedHashSet<>();
 
     private @Nullable Parking parking;
 
     private boolean stopping;
 
-    public FollowRoutes(Backend backend, ClientLimits limits, HttpOptions options, TimingWheel wheel, Clock clock) {
+    public FollowRoutes(
+            Backend backend,
+            ClientLimits limits,
+            FollowerPlaces places,
+            HttpOptions options,
+            TimingWheel wheel,
+            Clock clock) {
+        this.places = places;
         this.wheel = wheel;
         this.backend = backend;
         this.limits = limits;
@@ -184,6 +196,7 @@ public final class FollowRoutes {
         output.share();
         try {
             many.heartbeatMs = admitMany(exchange);
+            var unused = exchange.takesPlace(many::end);
         } catch (Problem refused) {
             many.fail(refused);
         }
@@ -209,7 +222,9 @@ public final class FollowRoutes {
             output.end();
         };
         exchange.response.drainHandler(v -> many.drained());
-        all.forEach(one -> many.applyMessage("subscribe", (Map<?, ?>) one));
+        if (exchange.takesPlace(many::end)) {
+            all.forEach(one -> many.applyMessage("subscribe", (Map<?, ?>) one));
+        }
     }
 
     Parking parking(Exchange first) {
@@ -249,7 +264,10 @@ public final class FollowRoutes {
             session.batch = parameters.flag("batch", false);
             Filter filter = parameters.filter();
             if (stopping) {
-                session.end(STOPPING);
+                session.end(STOPPING, places.retryMsAtStop());
+                return;
+            }
+            if (!exchange.takesPlace(session::end)) {
                 return;
             }
             Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
@@ -321,30 +339,19 @@ public final class FollowRoutes {
         metrics.parked = parking == null ? 0 : parking.count();
     }
 
-    /**
-     * Ends a follower, to make room for a new connection. The follower can resume elsewhere or later. Any follower will do: most likely it belongs to a client
-     * that has many.
-     *
-     * @return false if there is no follower
-     */
-    public boolean makesRoom() {
-        for (FollowSession follower : followers) {
-            if (!follower.isOver()) {
-                follower.end("there are too many connections");
-                return true;
-            }
-        }
-        Optional<ManyFollows> any =
-                shared.stream().filter(many -> !many.isOver()).findAny();
-        any.ifPresent(many -> many.end("there are too many connections"));
-        return any.isPresent();
+    /** Cuts off a WebSocket that has ended already, to make room for a new connection. False if there is none. */
+    public boolean cutsClosingSocket() {
+        Optional<WebSocketOutput> oldest = closingSockets.stream().findFirst();
+        oldest.ifPresent(closingSockets::remove);
+        oldest.ifPresent(WebSocketOutput::kill);
+        return oldest.isPresent();
     }
 
     /** Sends every follower its cursor to resume from, and closes. */
     public void stop() {
         stopping = true;
-        List.copyOf(followers).forEach(follower -> follower.end(STOPPING));
-        List.copyOf(shared).forEach(many -> many.end(STOPPING));
+        List.copyOf(followers).forEach(follower -> follower.end(STOPPING, places.retryMsAtStop()));
+        List.copyOf(shared).forEach(many -> many.end(STOPPING, places.retryMsAtStop()));
     }
 
     /** Cuts off the WebSockets that are still open. */

@@ -3,6 +3,7 @@ package dev.tidemark.http.follow;
 import dev.tidemark.access.Caller;
 import dev.tidemark.access.Right;
 import dev.tidemark.edge.ConnectionMemory;
+import dev.tidemark.edge.FollowerPlaces;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
@@ -35,8 +36,7 @@ import org.jspecify.annotations.Nullable;
  * Used on the connection's event loop.
  */
 final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
-    private static final long RETRY_MS_MIN = 500;
-    private static final long RETRY_MS_MAX = 5_000;
+
     /** Interval of heartbeats for a client that has closed its sending side. If the client is gone, the second heartbeat fails. */
     private static final long LEAVING_HEARTBEAT_MS = 100;
 
@@ -225,7 +225,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
 
     @Override
     public void interrupted(Problem problem, Cursor cursor) {
-        end(problem.detail());
+        end(problem.detail(), FollowerPlaces.retryMs(1));
     }
 
     @Override
@@ -361,20 +361,23 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     }
 
     /** Ends the session, because the server shuts down or has no room for it any more. Sends the client its cursor to resume from. */
-    void end(String why) {
-        Problem comeAgain = new Problem(Kind.UNAVAILABLE, why + "; reconnect and resume with the cursor");
+    void end(String why, long retryMs) {
+        Problem comeAgain = new Problem(Kind.UNAVAILABLE, why + "; reconnect and resume with the cursor")
+                .with("retry_after_ms", retryMs);
         if (greeted && subscription != null) {
             fail(comeAgain, subscription.cursor());
         } else if (!over) {
             finish(Closed.UNAVAILABLE);
-            output.failForNow(ProblemJson.of(withHint(comeAgain)));
+            output.failForNow(ProblemJson.of(comeAgain));
         }
     }
 
     /** Adds a random retry delay to a transient problem, so that not all clients reconnect at the same moment. */
     static Throwable withHint(Throwable failure) {
-        return failure instanceof Problem problem && problem.kind() == Kind.UNAVAILABLE
-                ? problem.with("retry_after_ms", ThreadLocalRandom.current().nextLong(RETRY_MS_MIN, RETRY_MS_MAX))
+        return failure instanceof Problem problem
+                        && problem.kind() == Kind.UNAVAILABLE
+                        && !problem.fields().containsKey("retry_after_ms")
+                ? problem.with("retry_after_ms", FollowerPlaces.retryMs(1))
                 : failure;
     }
 }

@@ -318,8 +318,9 @@ final class ManyFollows implements ClientMessages.Receiver {
     }
 
     /** Ends the connection, and asks the client to reconnect. */
-    void end(String why) {
-        fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect and resume with the cursors"));
+    void end(String why, long retryMs) {
+        fail(new Problem(Problem.Kind.UNAVAILABLE, why + "; reconnect and resume with the cursors")
+                .with("retry_after_ms", retryMs));
     }
 
     void fail(Problem why) {

@@ -26,6 +26,7 @@ import io.vertx.core.http.ServerWebSocket;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,7 @@ final class WebSocketOutput implements ConnectionOutput {
     private final TcpLiveness pulse;
     private final BackPressure backPressure;
 
+    private final Set<WebSocketOutput> closingSockets;
     private final FrameDecoder decoder;
     private final FollowMetrics metrics;
     private final TimingWheel.Alarm alarm;
@@ -77,6 +79,7 @@ final class WebSocketOutput implements ConnectionOutput {
     WebSocketOutput(ServerWebSocket socket, FollowRoutes routes) {
         HttpOptions options = routes.options;
         metrics = routes.metrics;
+        closingSockets = routes.closingSockets;
         this.socket = socket;
         encodings = routes.encodings;
         timeouts = options.timeouts();
@@ -97,6 +100,7 @@ final class WebSocketOutput implements ConnectionOutput {
         routes.sockets.add(this);
         var unused = channel.channel().closeFuture().addListener(closed -> {
             routes.sockets.remove(this);
+            closingSockets.remove(this);
             alarm.cancel();
             countWaiting(0);
         });
@@ -217,6 +221,9 @@ final class WebSocketOutput implements ConnectionOutput {
         }
         closing = true;
         stillWaiting = Long.MAX_VALUE;
+        if (isOpen()) {
+            closingSockets.add(this);
+        }
         wake();
         if (!socket.isClosed()) {
             socket.close(code, fit(reason));

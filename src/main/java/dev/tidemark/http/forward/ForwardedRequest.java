@@ -113,6 +113,18 @@ final class ForwardedRequest {
 
     // ---- the request
 
+    /** False for a subscription that was refused, because it found no place. */
+    boolean isAdmitted() {
+        return !follows
+                || exchange.takesPlace((why, retryMs) -> {
+                    if (askForEnd == null) {
+                        refuse(Problem.unavailable(Problem.Stored.NO, why).with("retry_after_ms", retryMs));
+                    } else {
+                        end();
+                    }
+                });
+    }
+
     void forward() {
         String url = nodes.shards.url(route.shard());
         if (url == null) {

@@ -17,7 +17,6 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpMethod;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -196,6 +195,9 @@ public final class RequestForwarder {
         }
         ForwardedRequest request =
                 new ForwardedRequest(exchange, body, stream, routing, nodes, followers, options.holdMs());
+        if (!request.isAdmitted()) {
+            return;
+        }
         if (exchange.detour == null
                 && exchange.request.method().equals(HttpMethod.GET)
                 && exchange.target.isBelowStream("/tail")) {
@@ -295,13 +297,6 @@ public final class RequestForwarder {
     /** True while a subscription is forwarded. */
     public boolean isBusy() {
         return !followers.isEmpty();
-    }
-
-    /** Ends a forwarded subscription, to make room for a new connection. False if there is none. */
-    public boolean makesRoom() {
-        Optional<ForwardedRequest> oldest = followers.stream().findFirst();
-        oldest.ifPresent(ForwardedRequest::cut);
-        return oldest.isPresent();
     }
 
     /** Ends all forwarded subscriptions in order. Their clients resume at another node. */

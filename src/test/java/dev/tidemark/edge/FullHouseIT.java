@@ -1,0 +1,151 @@
+package dev.tidemark.edge;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.http.RawClient;
+import dev.tidemark.http.RawWebSocket;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
+import dev.tidemark.support.build.Nightly;
+import dev.tidemark.support.build.TestJvms;
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Crowds of pages at the limits of a server and of its proxy. */
+class FullHouseIT {
+    private static final String ROOM = "/v1/streams/room";
+
+    private final List<RawWebSocket> pages = new ArrayList<>();
+
+    @TempDir
+    Path dir;
+
+    @AfterEach
+    void closePages() throws IOException {
+        for (RawWebSocket page : pages) {
+            page.close();
+        }
+        pages.clear();
+    }
+
+    /** Opens a page, keeps it if it is greeted, and returns its first message. */
+    private JsonObject open(int port, String target) throws IOException {
+        RawWebSocket page = new RawWebSocket(port, target).open();
+        JsonObject first = page.message();
+        if (first.getString("type").equals("hello")) {
+            pages.add(page);
+        } else {
+            assertEquals(4000, page.closeCode());
+            page.close();
+        }
+        return first;
+    }
+
+    private ServerProcess startOn(int port) {
+        Path data = dir.resolve("data");
+        ServerProcess server = ServerProcess.launchJar(
+                ServerProcess.jar(),
+                data,
+                Map.of(),
+                "serve",
+                "--port",
+                Integer.toString(port),
+                "--data",
+                data.toString());
+        server.awaitReady();
+        return server;
+    }
+
+    private static JsonObject news(RawWebSocket page) throws IOException {
+        JsonObject next = page.message();
+        return List.of("caught_up", "heartbeat").contains(next.getString("type")) ? news(page) : next;
+    }
+
+    private void appendAndReceive(int port, int digit) throws IOException {
+        try (RawClient writer = new RawClient(port)) {
+            String head = "POST " + ROOM + "/events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
+            assertEquals(
+                    201,
+                    writer.send(head + "Content-Length: 1\r\n\r\n" + digit)
+                            .answer()
+                            .status());
+        }
+        for (RawWebSocket page : pages) {
+            assertEquals(digit, news(page).getInteger("data"));
+        }
+    }
+
+    @Test
+    void livePagesStayAnAppendGetsInAndAFreedPlaceIsTaken() throws Exception {
+        try (ServerProcess server = ServerProcess.start(dir, Map.of("TIDEMARK_LIMITS_CONNECTIONS", "100"))) {
+            int port = URI.create(server.url()).getPort();
+            appendAndReceive(port, 0);
+            for (int i = 0; i < 150; i++) {
+                JsonObject first = open(port, ROOM + "/subscribe");
+                assertEquals(i >= 90, first.getInteger("retry_after_ms", 0) >= 1_000, first::encode);
+            }
+            try (RawClient browser = new RawClient(port)) {
+                RawClient.Answer refusal = browser.send("GET " + ROOM
+                                + "/events HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n")
+                        .answer();
+                assertEquals(200, refusal.status(), "an EventSource retries only after this status");
+                assertTrue(refusal.text().matches("(?s).*limits.connections.*\nretry: \\d+\n\n"), refusal.text());
+            }
+            appendAndReceive(port, 1);
+            Waiting.await().until(() -> open(port, "/v1/subscribe").getInteger("retry_after_ms") > 2_000);
+            pages.remove(0).close();
+            Waiting.await()
+                    .until(() ->
+                            open(port, ROOM + "/subscribe").getString("type").equals("hello"));
+            appendAndReceive(port, 2);
+            closePages();
+        }
+    }
+
+    @Test
+    @Nightly
+    void fourThousandPagesOutliveARestartBehindTheManualsNginx() throws Exception {
+        int port = TestJvms.freePort();
+
+        String[] blocks = Files.readString(Path.of("docs/proxies.md")).split("```nginx\n", -1);
+        String http = blocks[1].split("```", -1)[0].replace(":8440", ":" + port);
+        List<String> cursors = new ArrayList<>();
+        try (Nginx nginx = new Nginx(blocks[3].split("```", -1)[0], dir, http)) {
+            String target = "/tm" + ROOM + "/subscribe";
+            try (ServerProcess server = startOn(port)) {
+                appendAndReceive(port, 0);
+                for (int i = 0; i < 4_000; i++) {
+                    assertEquals("hello", open(nginx.url().getPort(), target).getString("type"));
+                }
+                appendAndReceive(port, 1);
+                assertEquals(ServerProcess.TERMINATED, server.terminate());
+                for (RawWebSocket page : pages) {
+                    cursors.add(news(page).getString("cursor"));
+                }
+                closePages();
+            }
+            try (ServerProcess again = startOn(port)) {
+                appendAndReceive(URI.create(again.url()).getPort(), 2);
+                for (String cursor : cursors) {
+                    assertEquals(
+                            "hello",
+                            open(nginx.url().getPort(), target + "?after=" + cursor)
+                                    .getString("type"));
+                    assertEquals(2, news(pages.get(pages.size() - 1)).getInteger("data"));
+                }
+                appendAndReceive(port, 3);
+                closePages();
+            }
+        }
+    }
+}
