@@ -16,14 +16,31 @@ import io.vertx.core.net.NetSocket;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.core.net.impl.KeyStoreHelper;
 import io.vertx.core.net.impl.VertxConnection;
+import io.vertx.core.net.impl.VertxHandler;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of Vert.x's networking that its public API hides, above all the Netty channel of a connection. Back-pressure, our own decoders, socket options and
  * half-closed connections need that channel.
  */
 public final class VertxNetwork {
+    /** The first Java that warns when reflection changes a final field. */
+    private static final int JAVA_WITH_STRICT_FINALS = 26;
+
+    private static final @Nullable Field CONNECTION_FACTORY = connectionFactory();
+
     private VertxNetwork() {}
+
+    private static @Nullable Field connectionFactory() {
+        try {
+            Field field = VertxHandler.class.getDeclaredField("connectionFactory");
+            return Runtime.version().feature() < JAVA_WITH_STRICT_FINALS && field.trySetAccessible() ? field : null;
+        } catch (NoSuchFieldException otherVertx) {
+            return null;
+        }
+    }
 
     /** The place of Vert.x's handler in the pipeline of a connection that an HTTP server has accepted. */
     public static ChannelHandlerContext handlerContext(HttpConnection accepted) {
@@ -40,9 +57,23 @@ public final class VertxNetwork {
         return ((NetSocketInternal) socket).channelHandlerContext();
     }
 
-    /** Releases the headers of the handshake, which Vert.x keeps as long as the socket. */
-    public static void releaseHeaders(WebSocketBase socket) {
+    /**
+     * Releases the HTTP connection, request and response of a handshake. Vert.x keeps them as long as the socket, through a private factory that
+     * it calls only once, and through a handler that would remove itself at the first frame.
+     */
+    public static void releaseHandshake(WebSocketBase socket) {
         ((WebSocketImplBase<?>) socket).headers(null);
+        ChannelHandlerContext leftover = handlerContext(socket).pipeline().context("unsolicitedMessageHandler");
+        if (leftover != null) {
+            leftover.pipeline().remove(leftover.handler());
+        }
+        if (CONNECTION_FACTORY != null) {
+            try {
+                CONNECTION_FACTORY.set(handlerContext(socket).handler(), null);
+            } catch (IllegalAccessException e) {
+                throw new LinkageError(e.getMessage(), e);
+            }
+        }
     }
 
     /** The channel of an HTTP/1 connection. */

@@ -12,6 +12,7 @@ import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,15 +54,8 @@ class FullHouseIT {
 
     private ServerProcess startOn(int port) {
         Path data = dir.resolve("data");
-        ServerProcess server = ServerProcess.launchJar(
-                ServerProcess.jar(),
-                data,
-                Map.of(),
-                "serve",
-                "--port",
-                Integer.toString(port),
-                "--data",
-                data.toString());
+        ServerProcess server =
+                ServerProcess.launchJar(ServerProcess.jar(), data, Map.of(), "serve", "--port", Integer.toString(port));
         server.awaitReady();
         return server;
     }
@@ -110,6 +104,31 @@ class FullHouseIT {
             appendAndReceive(port, 2);
             closePages();
         }
+    }
+
+    @Test
+    void aPageDoesNotKeepItsRequest() throws Exception {
+        try (ServerProcess server = ServerProcess.startFresh(dir, Map.of())) {
+            int port = URI.create(server.url()).getPort();
+            appendAndReceive(port, 0);
+            for (int i = 0; i < 200; i++) {
+                assertEquals("hello", open(port, ROOM + "/subscribe").getString("type"));
+            }
+            String jcmd = Path.of(ServerProcess.java()).resolveSibling("jcmd").toString();
+            Process counting = new ProcessBuilder(jcmd, Long.toString(server.pid()), "GC.class_histogram").start();
+            String histogram = new String(counting.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(instances(histogram, ".WebSocketOutput") >= 200);
+            assertTrue(instances(histogram, ".Exchange") < 100);
+            closePages();
+        }
+    }
+
+    private static int instances(String histogram, String name) {
+        return histogram
+                .lines()
+                .filter(line -> line.endsWith(name))
+                .mapToInt(line -> Integer.parseInt(line.strip().split(" +", -1)[1]))
+                .sum();
     }
 
     @Test

@@ -105,7 +105,7 @@ final class WebSocketOutput implements ConnectionOutput {
             countWaiting(0);
         });
         backPressure.forgetRequests();
-        VertxNetwork.releaseHeaders(socket);
+        VertxNetwork.releaseHandshake(socket);
         backPressure.resumeDecoding();
         // A WebSocket ends with a close frame, so a client that just closes its sending side is gone.
         channel.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
