@@ -85,6 +85,9 @@ public final class Moves {
     /** Streams with an unfinished move that no longer waits for the tier. */
     private final Deque<Row> readyToRaise = new ArrayDeque<>();
 
+    /** True from when a stream in {@link #due} is a quarter above its size or has an unfinished move, until that list is empty. Guarded by this. */
+    private boolean isBehind;
+
     Moves(SharedQueue queue) {
         this.queue = queue;
     }
@@ -100,6 +103,7 @@ public final class Moves {
         if (isUnfinished || isLarge(summary)) {
             synchronized (this) {
                 (isUnfinished ? awaitingTier : due).add(row);
+                isBehind |= !isUnfinished && exceeds(summary, queue.bytesMax() + queue.bytesMax() / 4);
             }
         }
     }
@@ -113,14 +117,23 @@ public final class Moves {
         if (hasUnfinishedMove(row, row.summary())) {
             synchronized (this) {
                 due.add(row);
+                isBehind = true;
             }
         }
     }
 
     /** True if the stream's body, or all its pieces together, exceed the size at which events move to the folder. */
     private boolean isLarge(Summary summary) {
-        Summary.Parts parts = summary.parts();
-        return queue.writesPieces() && Math.max(parts.bodyBytes(), parts.pieceBytes()) > queue.bytesMax();
+        return queue.writesPieces() && exceeds(summary, queue.bytesMax());
+    }
+
+    private static boolean exceeds(Summary summary, long bytes) {
+        return Math.max(summary.parts().bodyBytes(), summary.parts().pieceBytes()) > bytes;
+    }
+
+    /** True if moves are due, but none is urgent, so that the caller may pause before {@link #takeDue}. */
+    public synchronized boolean mayPause() {
+        return !due.isEmpty() && !isBehind && readyToRaise.isEmpty();
     }
 
     /**
@@ -172,6 +185,7 @@ public final class Moves {
         if (next == null && !due.isEmpty()) {
             next = due.iterator().next();
             due.remove(next);
+            isBehind &= !due.isEmpty();
         }
         return next;
     }

@@ -77,6 +77,9 @@ final class YoungQueue {
      */
     private static final int MOVES_AT_ONCE = 2;
 
+    /** Pause between moves that aren't urgent. A move takes several fsyncs, which delay those of Redis. */
+    private static final long MOVE_PAUSE_MS = 100;
+
     private final Storage.Dependencies dependencies;
     private final OpenedState opened;
     private final SharedQueue queue;
@@ -311,7 +314,9 @@ final class YoungQueue {
                 .work()
                 .awaited(streams.whileOpen(next, () -> store.tend(next)))
                 .onComplete(moved -> context.runOnContext(there -> {
-                    if (moved.succeeded() || Problem.isNotFound(moved.cause())) {
+                    if (moved.succeeded() && queue.moves().mayPause()) {
+                        dependencies.vertx().setTimer(MOVE_PAUSE_MS, timer -> moveNext(streams, store, done));
+                    } else if (moved.succeeded() || Problem.isNotFound(moved.cause())) {
                         moveNext(streams, store, done);
                     } else {
                         done.fail(moved.cause());

@@ -89,6 +89,33 @@ class QueueLimitsTest {
     // ---- many streams
 
     @Test
+    void aCompactionForSpacePausesBetweenItsSteps() {
+        begin(Compaction.PACED_ROWS_MIN + 3, MIB, MIB);
+        IntStream.range(0, 3).forEach(round -> scene.foldAll(1_000));
+        scene.queue.upkeep().completeIndex();
+        assertTrue(scene.tend(ROOMY), "the streams are chosen");
+        assertFalse(scene.tend(ROOMY), "a pause follows the first step");
+        assertEquals(3, scene.queue.rows.withPieces);
+        scene.foldAll(5);
+        assertTrue(compacts(ROOMY));
+        checkAfterRestart();
+    }
+
+    @Test
+    void movesPauseUnlessAStreamIsFarAboveItsSize() {
+        List<Device> devices = begin(2, 20_000, MIB);
+        Moves moves = scene.queue.moves();
+        IntStream.range(0, 3).forEach(round -> scene.foldAll(10_500));
+        assertTrue(moves.mayPause());
+        devices.get(1).fold(10_500);
+        assertFalse(moves.mayPause());
+        devices.forEach(device -> moves.tend(moves.takeDue()));
+        IntStream.range(0, 3).forEach(round -> scene.foldAll(10_500));
+        assertTrue(moves.mayPause(), "the moves have caught up");
+        checkAfterRestart();
+    }
+
+    @Test
     void moreStreamsThanARoundAPageAndAStepTake() {
         List<Device> devices = begin(Math.max(SharedWriter.ROUND_ENTRIES, Compaction.STEP_ROWS) + 3, MIB, 64 * MIB);
         assertTrue(devices.size() > 2 * SharedLog.PAGE_ENTRIES && devices.size() > Rows.PARSED_MAX);
