@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Keeps a few objects with large buffers for their next use. Any thread. */
-final class Pool<T> {
+public final class Pool<T> {
     private static final int SPARE_MAX = 4;
 
     private final Deque<T> spare = new ArrayDeque<>();
@@ -14,12 +14,12 @@ final class Pool<T> {
     private final Consumer<T> drop;
 
     /** @param drop frees an object for which there is no room */
-    Pool(Supplier<T> make, Consumer<T> drop) {
+    public Pool(Supplier<T> make, Consumer<T> drop) {
         this.make = make;
         this.drop = drop;
     }
 
-    T take() {
+    public T take() {
         T found;
         synchronized (spare) {
             found = spare.pollFirst();
@@ -27,7 +27,7 @@ final class Pool<T> {
         return found == null ? make.get() : found;
     }
 
-    void giveBack(T used) {
+    public void giveBack(T used) {
         synchronized (spare) {
             if (spare.size() < SPARE_MAX) {
                 spare.addFirst(used);

@@ -37,7 +37,12 @@ final class HoleRepair {
      */
     static Future<Void> run(LiveLogReader reader, StreamFold fold) {
         return Future.<Void>succeededFuture()
-                .compose(begun -> new HoleRepair(reader, fold).repair(fold.archive.takeHoles()))
+                .compose(begun -> {
+                    List<Gap> holes = fold.archive.takeHoles();
+                    return holes.isEmpty()
+                            ? Future.<Void>succeededFuture()
+                            : new HoleRepair(reader, fold).repair(holes);
+                })
                 .otherwise(failure -> {
                     LOG.warn("the archive of {} isn't mended: {}", fold.stream.id(), failure.getMessage());
                     fold.archive.forgetHoles();

@@ -113,7 +113,11 @@ final class ProducerCheckpoints {
     /** True if a slice that begins with this event goes to a new roll file. Also updates {@link #fileEnd}. */
     private boolean isNewFile(Position first) {
         Position before = fileEnd;
-        fileEnd = archive.sliceEnd(first);
+        Position end = archive.sliceEnd(first);
+        if (end.equals(before)) {
+            return false;
+        }
+        fileEnd = end;
         Position watermark = archive.readableThrough();
         // At the first slice of this process, the previous file is the one with the watermark.
         if (before.equals(Position.ZERO) && !watermark.equals(Position.ZERO)) {

@@ -35,6 +35,9 @@ import java.util.stream.IntStream;
  * <i>known loss</i> is one that the keeper already lists in the stripe's snapshot, so that readers may have its gap.
  */
 final class SliceCheck {
+    private static final Comparator<Loss> ARCHIVE_ORDER = Comparator.comparing(SliceCheck::recordedAfter)
+            .thenComparing(one -> one.ordinals().first());
+
     private final StreamFold fold;
     private final List<Slice> slices;
     private final Position last;
@@ -43,16 +46,16 @@ final class SliceCheck {
      * The ordinals that are accounted for, by stripe. At first these are the archive's. The check adds those of the
      * slice's events, and of its records.
      */
-    private final List<OrdinalSet> accounted = new ArrayList<>();
+    private final List<OrdinalSet> accounted = new ArrayList<>(1);
 
     /**
      * The void ordinals that are known outside the slice, by stripe. Those that the slice's own events mark as void are
      * in {@code carried}.
      */
-    private final List<OrdinalSet> refused = new ArrayList<>();
+    private final List<OrdinalSet> refused = new ArrayList<>(1);
 
     /** The ordinals that the slice's own events mark as void, by stripe. */
-    private final List<OrdinalSet> carried = new ArrayList<>();
+    private final List<OrdinalSet> carried = new ArrayList<>(1);
 
     /** By stripe, the highest ordinal up to which all must be accounted for once the slice is written. */
     private final long[] dueThrough;
@@ -83,8 +86,7 @@ final class SliceCheck {
         }
         // Records at the same position are sorted by ordinal. A kill may keep only the first of them, and the archive
         // must not have a higher ordinal without the lower ones.
-        missing.sort(Comparator.comparing(SliceCheck::recordedAfter)
-                .thenComparing(one -> one.ordinals().first()));
+        missing.sort(ARCHIVE_ORDER);
     }
 
     /** Id of the slice's last event. */
@@ -104,7 +106,7 @@ final class SliceCheck {
 
     /** True if any missing ordinal is lost, rather than void. */
     boolean hasLost() {
-        return missing.stream().anyMatch(loss -> loss.kind() != Loss.Kind.VOID);
+        return !missing.isEmpty() && missing.stream().anyMatch(loss -> loss.kind() != Loss.Kind.VOID);
     }
 
     /**

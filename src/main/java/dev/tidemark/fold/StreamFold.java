@@ -302,7 +302,11 @@ final class StreamFold {
     }
 
     private long countArchived() {
-        return accounted.stream().mapToLong(OrdinalSet::count).sum();
+        long count = 0;
+        for (OrdinalSet stripe : accounted) {
+            count += stripe.count();
+        }
+        return count;
     }
 
     /** Records a slice that is fsynced and published, and adds its events to the trim index. */
@@ -462,6 +466,9 @@ final class StreamFold {
     }
 
     private static <T> List<T> takeAll(List<T> from) {
+        if (from.isEmpty()) {
+            return List.of();
+        }
         List<T> taken = List.copyOf(from);
         from.clear();
         return taken;

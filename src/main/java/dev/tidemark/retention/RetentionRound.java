@@ -15,8 +15,9 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * One round over the streams that have changed or are due for a check. Requests the folds that are due, and schedules each stream's next check. So a round's
@@ -60,6 +61,9 @@ final class RetentionRound {
         boolean hasCheck;
 
         long checkAtNs;
+
+        /** Orders checks that have the same time. */
+        long checkNumber;
         /** True while the stream waits for the fold, and the time when the fold was asked. */
         boolean isAsked;
 
@@ -77,11 +81,11 @@ final class RetentionRound {
         }
     }
 
-    /** The scheduled checks, in the order of their times. A check counts only if its watch still has this time. */
-    private final PriorityQueue<ScheduledCheck> order =
-            new PriorityQueue<>(Comparator.comparingLong(ScheduledCheck::atNs));
+    /** The streams that have a scheduled check, in the order of those times. */
+    private final NavigableSet<Watch> order = new TreeSet<>(
+            Comparator.comparingLong((Watch watch) -> watch.checkAtNs).thenComparingLong(watch -> watch.checkNumber));
 
-    private record ScheduledCheck(Watch watch, long atNs) {}
+    private long checks;
 
     /** @param folds completes futures on the round's own thread */
     RetentionRound(Folds folds, FoldSchedule schedule, Clock clock) {
@@ -101,30 +105,31 @@ final class RetentionRound {
 
     private void checkIn(Watch watch, long delayMs) {
         long atNs = clock.monotonicNs() + delayMs * 1_000_000;
-        if (!watch.hasCheck || watch.checkAtNs != atNs) {
-            watch.hasCheck = true;
-            watch.checkAtNs = atNs;
-            order.add(new ScheduledCheck(watch, atNs));
+        if (watch.hasCheck) {
+            order.remove(watch);
         }
+        watch.hasCheck = true;
+        watch.checkAtNs = atNs;
+        watch.checkNumber = checks++;
+        order.add(watch);
     }
 
     /** Removes and returns the streams whose time has come. */
     private List<Watch> due() {
         List<Watch> due = new ArrayList<>();
         long nowNs = clock.monotonicNs();
-        for (ScheduledCheck next = order.peek(); next != null && next.atNs <= nowNs; next = order.peek()) {
-            order.remove();
-            if (next.watch.hasCheck && next.watch.checkAtNs == next.atNs) {
-                next.watch.hasCheck = false;
-                due.add(next.watch);
-            }
+        while (!order.isEmpty() && order.first().checkAtNs <= nowNs) {
+            Watch next = order.first();
+            order.remove(next);
+            next.hasCheck = false;
+            due.add(next);
         }
         return due;
     }
 
     /** Number of streams that will be checked, even if nothing changes in them. */
     int scheduledChecks() {
-        return (int) watches.values().stream().filter(watch -> watch.hasCheck).count();
+        return order.size();
     }
 
     /**
@@ -208,7 +213,7 @@ final class RetentionRound {
         }
     }
 
-    /** Schedules a check, unless an earlier one is scheduled. Otherwise each append to a busy stream would add an entry to {@link #order}. */
+    /** Schedules a check, unless an earlier one is scheduled. Otherwise each append to a busy stream would change {@link #order}. */
     private void checkWithin(Watch watch, long delayMs) {
         if (!watch.hasCheck || watch.checkAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
             checkIn(watch, delayMs);

@@ -55,7 +55,7 @@ public final class ArchiveTotals {
         private long last;
 
         StripeCount now() {
-            return before.events(events, last);
+            return events == 0 ? before : before.events(events, last);
         }
     }
 
@@ -92,7 +92,7 @@ public final class ArchiveTotals {
         copy.fileBefore = fileBefore;
         copy.sinceWaypoint = sinceWaypoint;
         copy.producers.set(producers.from(), producers.through());
-        copy.take(stripes());
+        stripes.forEach((stripe, counter) -> copy.counter(stripe).before = counter.now());
         return copy;
     }
 

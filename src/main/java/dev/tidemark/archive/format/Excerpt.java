@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Excerpt {
     private final CRC32C crc = new CRC32C();
-    private byte[] bytes = new byte[ExcerptCodec.BUFFER_AT_FIRST];
+    private byte[] bytes = new byte[ExcerptCodec.waypointBytes(1)];
     private int length;
     /** The content type that was decoded last; see {@link #type}. */
     private String lastType = ContentType.JSON;

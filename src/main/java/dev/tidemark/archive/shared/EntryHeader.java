@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param attributes see {@link RecordText#attributes}
  * @param keyState the saved state of an adopted stream's key; empty if there is none
  * @param summary see {@link Summary#encode}
+ * @param source the object from which {@code summary} was encoded; null if only the bytes are at hand
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares headers
 record EntryHeader(
@@ -40,7 +41,8 @@ record EntryHeader(
         long lifeFromMs,
         String attributes,
         String keyState,
-        byte[] summary) {
+        byte[] summary,
+        @Nullable Summary source) {
 
     /** The kinds of entries. A kind is stored as its position in this list, so a new kind must come last. */
     enum Kind {
@@ -64,6 +66,23 @@ record EntryHeader(
     private static final byte[] NO_EVENTS = Summary.EMPTY.encode();
     /** Approximate size of an entry without its texts and excerpts. */
     private static final int FRAME_BYTES = 96;
+
+    EntryHeader(
+            Kind kind,
+            String name,
+            long generation,
+            long timeMs,
+            long lifeFromMs,
+            String attributes,
+            String keyState,
+            byte[] summary) {
+        this(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, summary, null);
+    }
+
+    /** The summary as an object. */
+    Summary decoded() {
+        return source == null ? Summary.decode(summary) : source;
+    }
 
     /** The header of an entry that belongs to no stream. */
     static EntryHeader of(Kind kind) {
@@ -116,7 +135,7 @@ record EntryHeader(
     }
 
     EntryHeader with(Summary next) {
-        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, next.encode());
+        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, next.encode(), next);
     }
 
     EntryHeader withKeyState(String next) {
@@ -172,21 +191,31 @@ record EntryHeader(
 
     /** Approximate size of an entry with this header and the stream's body. */
     long weight() {
-        return FRAME_BYTES + name.length() + attributes.length() + keyState.length() + Summary.bodyBytesOf(summary);
+        return FRAME_BYTES
+                + name.length()
+                + attributes.length()
+                + keyState.length()
+                + (source == null
+                        ? Summary.bodyBytesOf(summary)
+                        : source.parts().bodyBytes());
     }
 
     /** The entry with this header, and with these excerpts. */
     byte[] entry(byte[] excerpts) {
-        BinaryFields fields = new BinaryFields()
+        BinaryFields entry = new BinaryFields();
+        writeEntry(excerpts, entry);
+        return entry.end();
+    }
+
+    /** Replaces the content of {@code to} with the {@link #entry}. */
+    void writeEntry(byte[] excerpts, BinaryFields to) {
+        to.clear()
                 .number(Arrays.asList(KINDS).indexOf(kind))
                 .text(name)
                 .number(generation)
                 .number(timeMs);
-        fields.number(lifeFromMs).text(attributes).text(keyState).bytes(summary);
-        byte[] first = new BinaryFields().bytes(fields.end()).end();
-        byte[] entry = Arrays.copyOf(first, first.length + excerpts.length);
-        System.arraycopy(excerpts, 0, entry, first.length, excerpts.length);
-        return entry;
+        to.number(lifeFromMs).text(attributes).text(keyState).bytes(summary);
+        to.enclose().raw(excerpts, excerpts.length);
     }
 
     /** Advances the buffer past an entry's header, to its excerpts. Returns false if the entry is malformed. */

@@ -1,6 +1,8 @@
 package dev.tidemark.archive.shared;
 
+import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.store.PayloadRead;
+import dev.tidemark.block.Block;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -13,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cache of decompressed blocks of the shared queue. A block has the pieces of about a hundred streams, and a client
- * that reads many streams needs all of them. Verification never uses this cache, because it must see the disk. Any
- * thread.
+ * that reads many streams needs all of them. Verification always reads the disk, and only saves the decompression if
+ * the disk has the same bytes. Any thread.
  */
 final class RecentBlocks {
     // The estimated heap that a cached block needs besides its data: a fixed amount, and some for each entry.
@@ -28,8 +30,12 @@ final class RecentBlocks {
         final int[] lengths;
         final byte[] body;
 
+        /** The block as the file had it. */
+        final byte[] stored;
+
         @SuppressWarnings("ByteBufferBackingArray") // the starts have the offset
-        Inflated(List<PayloadRead.Payload> block) {
+        Inflated(byte[] stored, List<PayloadRead.Payload> block) {
+            this.stored = stored;
             entries = new long[block.size()];
             starts = new int[block.size()];
             lengths = new int[block.size()];
@@ -43,7 +49,7 @@ final class RecentBlocks {
         }
 
         long heapBytes() {
-            return FIXED_BYTES + body.length + (long) ENTRY_BYTES * entries.length;
+            return FIXED_BYTES + stored.length + body.length + (long) ENTRY_BYTES * entries.length;
         }
 
         @Nullable
@@ -74,15 +80,23 @@ final class RecentBlocks {
 
     /** Caches the entries of one excerpt, and returns the bytes of {@code entry}; null if the excerpt lacks it. */
     @Nullable
-    ByteBuffer add(List<PayloadRead.Payload> block, long entry) {
-        if (block.isEmpty()) {
-            return null;
+    ByteBuffer add(Excerpt excerpt, long entry) {
+        Block packed = excerpt.block();
+        byte[] stored = packed == null ? new byte[0] : packed.bytes();
+        Inflated known = beginningWith(excerpt.firstKey().ms());
+        if (known != null && Arrays.equals(known.stored, stored)) {
+            return known.find(entry);
         }
-        Inflated inflated = new Inflated(block);
+        List<PayloadRead.Payload> block = PayloadRead.of(excerpt);
+        Inflated inflated = new Inflated(stored, block);
         if (block.size() > 1) {
             keep(inflated);
         }
         return inflated.find(entry);
+    }
+
+    private synchronized @Nullable Inflated beginningWith(long entry) {
+        return byFirstEntry.get(entry);
     }
 
     private synchronized void keep(Inflated block) {

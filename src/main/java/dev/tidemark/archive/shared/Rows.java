@@ -129,7 +129,7 @@ final class Rows {
         // A header's weight is the size of the entry that a compaction would write: the header and the stream's body.
         long weight = header.weight();
         liveBytes += weight - (before == null ? 0 : before.weight());
-        Summary summary = Summary.decode(header.summary());
+        Summary summary = header.decoded();
         Summary old = row.summary();
         Summary.Parts parts = summary.parts();
         // pieceBytes is the size of this entry's piece, or 0 if the entry has none. A piece is added to writtenBytes,

@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -68,6 +69,11 @@ final class SharedLog {
     /** Number of newest entries that are compared to decide if the tier's copy comes from this queue. */
     static final int COMPARED_ENTRIES = 256;
 
+    // Larger buffers than these are dropped after their write.
+    private static final int ENTRY_BYTES_KEPT = 64 << 10;
+    private static final long SLAB_BYTES_KEPT =
+            Math.min(2 << 20, Runtime.getRuntime().maxMemory() / 1_024);
+
     private static final byte[] NO_EXCERPTS = new byte[0];
 
     /** Receives entries in order. */
@@ -80,6 +86,11 @@ final class SharedLog {
     private final ArchiveAppender entries;
     private final ArchiveAppender index;
     private final long fileBytes;
+
+    // Buffers that each write uses again: for one entry, and for all. An archive keeps no chunk after its append.
+    private BinaryFields encoded = new BinaryFields();
+    private byte[] slab = new byte[0];
+
     /**
      * The highest entry number that was assigned. Numbers of failed writes aren't reused, and the numbers at the end of
      * a full file are skipped. So normally {@code end() == written <= assigned}.
@@ -433,7 +444,11 @@ final class SharedLog {
         // Read the block that has the entry, and cache it for readers. If that fails, use the method above, which
         // crosses damage and reads from the tier.
         ByteBuffer bytes = entries instanceof ArchiveCopy.Source files
-                ? recent.add(files.read(List::of, lease -> PayloadRead.around(lease, at(entry))), entry)
+                ? files.read(
+                                Optional::<ByteBuffer>empty,
+                                lease -> Optional.ofNullable(PayloadRead.around(lease, at(entry)))
+                                        .map(excerpt -> recent.add(excerpt, entry)))
+                        .orElse(null)
                 : null;
         return bytes != null && EntryHeader.skip(bytes)
                 ? rest(bytes)
@@ -509,8 +524,8 @@ final class SharedLog {
         return assigned - count + 1;
     }
 
-    /** Writes and fsyncs entries under numbers from {@link #assignNumbers}. */
-    void write(long first, List<byte[]> all) {
+    /** Writes and fsyncs entries under numbers from {@link #assignNumbers}. Both lists have an item for each entry. */
+    void write(long first, List<EntryHeader> headers, List<byte[]> excerpts) {
         long end = verify();
         long ordinal = entries.lastOrdinal(0);
         if (end < written) {
@@ -520,20 +535,30 @@ final class SharedLog {
             ordinal++;
             entries.appendMissing(0, new OrdinalRange(ordinal, ordinal), true, at(end), at(written));
         }
-        ChunkBuilder events = new ChunkBuilder(generation, 0);
-        for (int i = 0; i < all.size(); i++) {
-            add(events, first + i, ++ordinal, all.get(i));
+        ChunkBuilder events = ChunkBuilder.over(slab, generation, headers.size());
+        for (int i = 0; i < headers.size(); i++) {
+            add(events, first + i, ++ordinal, headers.get(i), excerpts.get(i));
         }
         force(entries, events);
-        written = first + all.size() - 1;
+        written = first + headers.size() - 1;
     }
 
-    private static void add(ChunkBuilder events, long entry, long ordinal, byte[] bytes) {
-        events.add(0, at(entry), at(entry), ordinal, Event.NO_TIME, false, TYPE, null, bytes, 0, bytes.length);
+    /** Adds an entry as an event without a JSON object, because an archive stores only the payload. */
+    private void add(ChunkBuilder events, long entry, long ordinal, EntryHeader header, byte[] excerpts) {
+        header.writeEntry(excerpts, encoded);
+        Position id = at(entry);
+        var row = new ChunkBuilder.Row(0, id, id, ordinal, Event.NO_TIME, TYPE, null, false, false, false);
+        events.addCopied(row, encoded.buffer(), 0, encoded.size(), encoded.size(), 0);
     }
 
-    private static void force(ArchiveAppender to, ChunkBuilder events) {
-        Chunk chunk = events.seal();
+    private void force(ArchiveAppender to, ChunkBuilder events) {
+        Chunk chunk = events.view();
+        if (chunk.slab().length <= SLAB_BYTES_KEPT) {
+            slab = chunk.slab();
+        }
+        if (encoded.buffer().length > ENTRY_BYTES_KEPT) {
+            encoded = new BinaryFields();
+        }
         to.append(List.of(chunk.slice()));
         to.force();
         to.publish(chunk.last());
@@ -558,9 +583,9 @@ final class SharedLog {
         long fileEnd = index.sliceEnd(at(headers.get(0).getKey())).ms();
         headers.removeIf(header -> header.getKey() > fileEnd);
         long ordinal = index.lastOrdinal(0);
-        ChunkBuilder events = new ChunkBuilder(generation, 0);
+        ChunkBuilder events = ChunkBuilder.over(slab, generation, headers.size());
         for (Map.Entry<Long, EntryHeader> header : headers) {
-            add(events, header.getKey(), ++ordinal, header.getValue().entry(NO_EXCERPTS));
+            add(events, header.getKey(), ++ordinal, header.getValue(), NO_EXCERPTS);
         }
         force(index, events);
         return headers.stream().noneMatch(header -> header.getValue().kind() == EntryHeader.Kind.DOUBT);

@@ -326,20 +326,20 @@ final class SharedWriter {
     /** Numbers the staged entries, writes and fsyncs them, and then applies them to the rows. */
     private void write(List<EntryHeader> headers, List<Change> sources) {
         long first = log.assignNumbers(headers.size());
-        List<byte[]> entries = new ArrayList<>();
+        List<byte[]> contents = new ArrayList<>();
         for (int i = 0; i < headers.size(); i++) {
             byte[] excerpts = sources.get(i).excerpts();
             if (excerpts != null) {
                 // The summary must name the entry that holds these excerpts, and that number is known only now.
-                Summary summary = Summary.decode(headers.get(i).summary());
+                Summary summary = headers.get(i).decoded();
                 headers.set(
                         i,
                         headers.get(i)
                                 .with(summary.with(sources.get(i).placement().in(first + i, summary.parts()))));
             }
-            entries.add(headers.get(i).entry(excerpts == null ? NO_EXCERPTS : excerpts));
+            contents.add(excerpts == null ? NO_EXCERPTS : excerpts);
         }
-        log.write(first, entries);
+        log.write(first, headers, contents);
         for (int i = 0; i < headers.size(); i++) {
             rows.apply(first + i, headers.get(i));
         }

@@ -27,6 +27,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -511,7 +512,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public void append(List<Slice> slices) {
-        List<Slice> some = slices.stream().filter(slice -> !slice.isEmpty()).toList();
+        List<Slice> some = new ArrayList<>(slices);
+        some.removeIf(Slice::isEmpty);
         if (some.isEmpty()) {
             return;
         }

@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fast path that reads only payloads, without rendering each event as JSON. It handles only intact events within one
@@ -60,18 +61,22 @@ public final class PayloadRead {
     }
 
     /**
-     * Reads all events of the excerpt that contains an id. The result may lack that id, or be empty, even if the
-     * archive has the event.
+     * Reads the excerpt that contains an id. The result is valid until the lease's next read. It may lack that id, or
+     * be null, even if the archive has the event.
      */
-    public static List<Payload> around(ReaderLease lease, Position id) {
-        List<Payload> read = new ArrayList<>();
+    public static @Nullable Excerpt around(ReaderLease lease, Position id) {
         ExcerptAddress address = new ArchiveSearch(lease).firstAbove(id.previous(), true);
         ExcerptReader reader = lease.reader();
-        if (address.index() < lease.count(lease.fileOf(address.cycle()))
+        boolean isFound = address.index() < lease.count(lease.fileOf(address.cycle()))
                 && reader.read(address.cycle(), address.index()) == Found.EXCERPT
-                && reader.excerpt().hasEvents()) {
-            int unused = add(reader.excerpt(), Position.ZERO, read);
-        }
+                && reader.excerpt().hasEvents();
+        return isFound ? reader.excerpt() : null;
+    }
+
+    /** All payloads of an excerpt that has events. */
+    public static List<Payload> of(Excerpt excerpt) {
+        List<Payload> read = new ArrayList<>();
+        int unused = add(excerpt, Position.ZERO, read);
         return read;
     }
 

@@ -78,11 +78,24 @@ final class SliceBlocks {
     }
 
     private static List<Piece> of(List<Slice> slices, int blockBytes) {
+        int count = Slice.count(slices);
+        if (count > 0 && count < EVENTS_MIN && !hasBlocks(slices)) {
+            return List.of(new Piece(slices, null));
+        }
         try (BlockWriter writer = BlockWriter.borrow()) {
             SliceBlocks cut = new SliceBlocks(slices, writer, blockBytes);
             cut.all(slices);
             return cut.pieces;
         }
+    }
+
+    private static boolean hasBlocks(List<Slice> slices) {
+        for (Slice slice : slices) {
+            if (!slice.chunk().blocks().isEmpty()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void all(List<Slice> slices) {

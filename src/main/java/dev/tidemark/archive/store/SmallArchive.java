@@ -9,6 +9,7 @@ import dev.tidemark.archive.queue.BytesReader;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.block.Block;
+import dev.tidemark.block.Pool;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
@@ -19,6 +20,7 @@ import dev.tidemark.event.id.Position;
 import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -36,15 +38,11 @@ public final class SmallArchive {
     private final Generation generation;
     private final byte[] bytes;
 
-    /** The offset in {@link #bytes} at which each excerpt ends. */
-    private final int[] ends;
-
     private final ArchiveView view;
 
-    private SmallArchive(Generation generation, byte[] bytes, int[] ends, ArchiveTotals totals) {
+    private SmallArchive(Generation generation, byte[] bytes, ArchiveTotals totals) {
         this.generation = generation;
         this.bytes = bytes;
-        this.ends = ends;
         view = new ArchiveView(totals.last, totals, MissingFiles.NONE, 0);
     }
 
@@ -52,18 +50,16 @@ public final class SmallArchive {
     public static @Nullable SmallArchive of(Generation generation, byte[] bytes) {
         ArchiveTotals totals = new ArchiveTotals();
         Excerpt excerpt = new Excerpt();
-        IntStream.Builder ends = IntStream.builder();
         for (int at = 0; at < bytes.length; ) {
             int length = load(bytes, at, excerpt);
             if (length == 0) {
                 return null;
             }
             at += length;
-            ends.add(at);
             totals.read(excerpt, at);
             totals.cycle = excerpt.isWaypoint() ? excerpt.cycle() : totals.cycle;
         }
-        return new SmallArchive(generation, bytes, ends.build().toArray(), totals);
+        return new SmallArchive(generation, bytes, totals);
     }
 
     /** Loads the excerpt at an offset, and returns its length; 0 if it is truncated or damaged. */
@@ -75,6 +71,16 @@ public final class SmallArchive {
         }
         System.arraycopy(bytes, at, into.room(length), 0, length);
         return into.check(length) ? length : 0;
+    }
+
+    /** The offset in {@link #bytes} at which each excerpt ends. */
+    private int[] ends() {
+        IntStream.Builder ends = IntStream.builder();
+        for (int at = 0; at < bytes.length; ) {
+            at += ExcerptCodec.intAt(bytes, at + ExcerptCodec.LENGTH_AT);
+            ends.add(at);
+        }
+        return ends.build().toArray();
     }
 
     /** The totals at the end. Must not be modified. */
@@ -89,7 +95,7 @@ public final class SmallArchive {
 
     /** Runs a read on the excerpts, or returns the value of {@code nothing} if there are none. */
     public <T> T read(Supplier<T> nothing, Function<ReaderLease, T> read) {
-        return ends.length == 0 ? nothing.get() : read.apply(new Lease());
+        return bytes.length == 0 ? nothing.get() : read.apply(new Lease());
     }
 
     /** Reads the oldest events with {@code after < id <= through}, as {@link ArchiveReader#read} does. */
@@ -127,16 +133,25 @@ public final class SmallArchive {
      */
     public static final class Appender {
         private final Generation generation;
-        private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-        private final IntStream.Builder ends = IntStream.builder();
-        private final ExcerptCodec codec = new ExcerptCodec();
+
         private final ArchiveTotals totals;
+
+        /** Null after {@link #end}, when another appender may have them. */
+        private @Nullable Buffers buffers = Buffers.SPARE.take();
 
         private Appender(Generation generation, ArchiveTotals before) {
             this.generation = generation;
             totals = before.copy();
             totals.count = 0;
             totals.end = 0;
+        }
+
+        private ExcerptCodec codec() {
+            return Objects.requireNonNull(buffers).codec;
+        }
+
+        private ByteArrayOutputStream out() {
+            return Objects.requireNonNull(buffers).out;
         }
 
         /** The totals so far. Must not be modified. */
@@ -150,14 +165,14 @@ public final class SmallArchive {
             for (SliceBlocks.Piece piece : SliceBlocks.of(slices)) {
                 Block block = piece.block();
                 if (block != null) {
-                    codec.block(block);
+                    codec().block(block);
                     write(block.count());
                 }
                 for (Slice slice : piece.events()) {
                     Chunk chunk = slice.chunk();
                     for (int i = slice.from(); i < slice.to(); i++) {
                         if (block == null) {
-                            codec.event(chunk, i);
+                            codec().event(chunk, i);
                             write(1);
                         }
                         totals.event(chunk.position(i), 0, chunk.ordinal(i), chunk.extras(i));
@@ -169,7 +184,7 @@ public final class SmallArchive {
         /** Appends a record for ordinals without events: lost ones, whose gap is given, or void ones. */
         public void missing(int cycle, OrdinalRange ordinals, boolean lost, Position after, Position through) {
             roll(cycle);
-            codec.missing(0, ordinals, lost, after, through, totals.last);
+            codec().missing(0, ordinals, lost, after, through, totals.last);
             write(1);
             totals.missing(0, ordinals, lost);
         }
@@ -178,7 +193,7 @@ public final class SmallArchive {
         public void producers(int cycle, Map<Integer, List<StoredRequest>> requests) {
             roll(cycle);
             for (ProducerCheckpoint.Part part : ProducerCheckpoint.parts(requests)) {
-                codec.producers(part, totals.last);
+                codec().producers(part, totals.last);
                 write(1);
                 totals.producers.part(part.number(), part.of(), totals.last);
             }
@@ -191,20 +206,19 @@ public final class SmallArchive {
          */
         void copy(int cycle, Excerpt excerpt, boolean counts) {
             roll(cycle);
-            out.write(excerpt.bytes(), 0, excerpt.length());
-            ends.add(out.size());
+            out().write(excerpt.bytes(), 0, excerpt.length());
             if (counts) {
-                totals.read(excerpt, out.size());
+                totals.read(excerpt, out().size());
             } else {
-                totals.wrote(out.size());
+                totals.wrote(out().size());
             }
         }
 
         /** Writes a waypoint at the start, and where a folder would begin the file of a later day or hour (cycle). */
         private void roll(int cycle) {
-            if (cycle > totals.cycle || out.size() == 0) {
+            if (cycle > totals.cycle || out().size() == 0) {
                 totals.cycle = Math.max(cycle, totals.cycle);
-                codec.waypoint(generation.number(), totals);
+                codec().waypoint(generation.number(), totals);
                 write(1);
             }
         }
@@ -213,19 +227,38 @@ public final class SmallArchive {
          * Appends the excerpt that the codec holds. {@code span} is its number of events if it is a block, and else 1.
          */
         private void write(int span) {
-            out.write(codec.bytes(), 0, codec.length());
-            ends.add(out.size());
-            totals.wrote(out.size(), span);
+            out().write(codec().bytes(), 0, codec().length());
+            totals.wrote(out().size(), span);
         }
 
         /** The archive with all that was appended. Called once. */
         public SmallArchive end() {
-            return new SmallArchive(generation, out.toByteArray(), ends.build().toArray(), totals);
+            byte[] all = out().toByteArray();
+            Objects.requireNonNull(buffers).giveBack();
+            buffers = null;
+            return new SmallArchive(generation, all, totals);
+        }
+    }
+
+    /** The buffers of an appender. They are several times as large as the excerpts of a small fold, so they are reused. */
+    private static final class Buffers {
+        static final Pool<Buffers> SPARE = new Pool<>(Buffers::new, dropped -> {});
+        private static final int BYTES_KEPT = 64 << 10;
+
+        final ExcerptCodec codec = new ExcerptCodec();
+        final ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+        void giveBack() {
+            if (out.size() <= BYTES_KEPT) {
+                out.reset();
+                SPARE.giveBack(this);
+            }
         }
     }
 
     /** Presents the excerpts to the readers of roll files, as an archive with a single file. */
     private final class Lease extends ReaderLease {
+        private final int[] ends = ends();
         private final ExcerptReader reader = new BytesReader(bytes, ends);
 
         Lease() {

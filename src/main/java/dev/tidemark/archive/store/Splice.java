@@ -4,6 +4,8 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
+import dev.tidemark.block.BlockRows;
+import dev.tidemark.block.Pool;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
@@ -29,6 +31,9 @@ public final class Splice {
 
     private static final int SMALL_BYTES = 16 << 10;
 
+    /** Slabs for {@link #waiting}. A compaction would otherwise grow a new one for each stream. */
+    private static final Pool<byte[]> SLABS = new Pool<>(() -> new byte[64 << 10], dropped -> {});
+
     private final Generation generation;
     private final SmallArchive.Appender archive;
 
@@ -48,6 +53,9 @@ public final class Splice {
 
     /** Events that were unpacked, and wait to be compressed together by {@link #flush}. */
     private ChunkBuilder waiting;
+
+    /** The slab that {@link #waiting} has borrowed; null if it has none. */
+    private byte @Nullable [] slab;
 
     /** The number of the day or hour of the roll file in which a folder would store the current excerpts. */
     private int cycle;
@@ -161,11 +169,23 @@ public final class Splice {
             flush();
             archive.copy(cycle, excerpt, true);
         } else {
-            excerpt.eachPart(event -> {
-                if (event.hasEvents() && event.compareKey(known) > 0) {
-                    event.addTo(waiting);
-                }
-            });
+            unpack(block);
+        }
+    }
+
+    /** Adds the new events of the current excerpt to {@link #waiting}. */
+    private void unpack(@Nullable Block block) {
+        if (slab == null) {
+            slab = SLABS.take();
+            waiting = ChunkBuilder.over(slab, generation, SMALL_EVENTS);
+        }
+        if (block == null) {
+            excerpt.addTo(waiting);
+            return;
+        }
+        BlockRows rows = Excerpt.inflate(block);
+        for (int i = rows.firstAfter(known); i < rows.count(); i++) {
+            rows.addTo(waiting, i);
         }
     }
 
@@ -204,8 +224,10 @@ public final class Splice {
     }
 
     private void flush() {
-        if (!waiting.isEmpty()) {
-            archive.events(cycle, List.of(waiting.seal().slice()));
+        if (slab != null) {
+            archive.events(cycle, List.of(waiting.view().slice()));
+            SLABS.giveBack(slab);
+            slab = null;
             waiting = new ChunkBuilder(generation, 0);
         }
     }

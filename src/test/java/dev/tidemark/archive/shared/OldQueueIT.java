@@ -73,9 +73,7 @@ class OldQueueIT {
                 Archive archive = new Archive(data.archive(), Limits.DEFAULT)) {
             SharedFiles.Opened opened = new SharedFiles(data, new StreamRecords(data.archive()), archive)
                     .open(List.of(), new Generation(1), new QueueOptions(1, 1, 1), Runnable::run);
-            opened.queue()
-                    .log()
-                    .write(ENTRY, List.of(EntryHeader.of(EntryHeader.Kind.MARK).entry(new byte[0])));
+            opened.queue().log().write(ENTRY, List.of(EntryHeader.of(EntryHeader.Kind.MARK)), List.of(new byte[0]));
             return archive.stream(opened.own().get(0))
                     .path()
                     .resolve(RollFiles.HOURLY.fileName(RollFiles.HOURLY.cycleOf(SharedLog.at(ENTRY))));
