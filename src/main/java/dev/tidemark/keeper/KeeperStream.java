@@ -493,6 +493,21 @@ public final class KeeperStream implements LiveStream {
 
     // ---- changes ----
 
+    /** Like {@link #publish}, but wakes no follower if only the chunks have changed. */
+    public void publishChunks(int stripe, StripeSnapshot snapshot) {
+        StripeSnapshot before = snapshot(stripe);
+        if (!snapshot.hasWindow() && endsAlike(before, snapshot) && before.losses().equals(snapshot.losses())) {
+            stripes.get(stripe).snapshot = snapshot;
+            changes.changed();
+        } else {
+            publish(stripe, snapshot);
+        }
+    }
+
+    private static boolean endsAlike(StripeSnapshot before, StripeSnapshot now) {
+        return before.isOpen() && before.tail().equals(now.tail()) && before.frontier().equals(now.frontier());
+    }
+
     public void publish(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
@@ -500,9 +515,7 @@ public final class KeeperStream implements LiveStream {
         // Collections that copy this stream need to know only if it has opened, or its tail or frontier has moved.
         if (collections != null
                 && snapshot.isOpen()
-                && !(before.isOpen()
-                        && before.tail().equals(snapshot.tail())
-                        && before.frontier().equals(snapshot.frontier()))) {
+                && !endsAlike(before, snapshot)) {
             collections.advanced(this);
         }
         changes.changed();

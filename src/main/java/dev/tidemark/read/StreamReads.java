@@ -490,6 +490,8 @@ public final class StreamReads implements Reads, Audits.Port {
             // counts as slow once its next event has left memory, so ask memory to keep as many events as allowed.
             source.stream().recordReadDepth(Integer.MAX_VALUE);
         }
+        // The next subscriber probably asks for the same tail.
+        source.stream().recordReadDepth(request.tail());
         StreamSubscription subscription =
                 new StreamSubscription(source, request, subscriber, seams, limits, feeds, loop);
         loop.post(subscription::start);

@@ -18,7 +18,7 @@ import java.util.List;
  * get a {@link ChunkView}.
  */
 public final class ChunkLog {
-    private static final int CAPACITY_MIN = 8;
+    private static final int CAPACITY_MIN = 4;
 
     private final Generation generation;
     private final int stripe;
@@ -56,15 +56,20 @@ public final class ChunkLog {
     /**
      * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
      * the same size.
+     *
+     * @param firstBytes the room that the first event needs, which is all that a slow stream's chunk takes
      */
-    private ChunkBuilder presizedActive(StreamSettings settings) {
-        if (from == to || order != SliceMerge.Order.ID) {
+    private ChunkBuilder presizedActive(StreamSettings settings, int firstBytes) {
+        if (order != SliceMerge.Order.ID) {
             return active;
+        }
+        if (from == to) {
+            return new ChunkBuilder(generation, stripe, 1, firstBytes);
         }
         Chunk before = sealed[to - 1];
         long events = Math.min(settings.chunkMaxEvents(), before.count() + before.count() / 8L);
         long bytes = Math.min(settings.chunkMaxBytes(), before.slabLength() + before.slabLength() / 8L);
-        return new ChunkBuilder(generation, stripe, (int) events, (int) bytes);
+        return new ChunkBuilder(generation, stripe, (int) events, (int) Math.max(bytes, firstBytes));
     }
 
     /** Adds an event at the end. Seals the active chunk first if that is full. True if a chunk begins with the event. */
@@ -77,7 +82,7 @@ public final class ChunkLog {
         }
         boolean begins = active.isEmpty();
         if (begins) {
-            active = presizedActive(settings);
+            active = presizedActive(settings, bytes);
         }
         active.add(event);
         return begins;

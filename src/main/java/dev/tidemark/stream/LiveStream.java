@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** One stream of this process, for appends, reads and folds. Any thread; futures complete on the caller's context. */
 public interface LiveStream {
+    /** Number of folded events that stay in memory for a follower that may lack them. */
+    int FOLLOWED_EVENTS = 1_024;
+
     StreamId id();
 
     default StreamName name() {

@@ -29,6 +29,7 @@ public record Losses(List<Loss> all) {
 
     /** The same losses, with some in a later state. */
     public Losses advanced(Loss.State next, Predicate<Loss> which) {
+ if (all.isEmpty()) { return this; }
         Stream<Loss> advanced = all.stream().map(loss -> which.test(loss) ? loss.with(next) : loss);
         return new Losses(advanced.toList());
     }

@@ -21,6 +21,9 @@ public final class ChunkBuilder {
     private static final int EVENTS_AT_FIRST = 16;
     private static final int SLAB_AT_FIRST = 1 << 10;
 
+    /** Unused bytes of a slab that aren't worth a copy. */
+    private static final int SLACK_BYTES = 192;
+
     /** Order that the added events must have. */
     private enum Order {
         ID,
@@ -305,7 +308,7 @@ public final class ChunkBuilder {
 
     /** Finishes the chunk. Arrays are cut to size unless that would save little. Don't use the builder afterwards. */
     public Chunk seal() {
-        boolean fits = isNearly(count, columns.ms.length) && isNearly(slabLength, columns.slab.length);
+        boolean fits = isNearly(count, columns.ms.length) && isNearly(slabLength + SLACK_BYTES, columns.slab.length);
         Columns cut = fits ? columns : new Columns(columns, count, slabLength, slabLength, columns.optional);
         return new Chunk(cut, count, slabLength, blocks);
     }

@@ -368,6 +368,15 @@ public final class StripeMemory {
 
     /** Publishes a new snapshot, with the acknowledged events and the frontier. */
     void publish() {
+        stream.publish(index, nextSnapshot());
+    }
+
+    /** Publishes after chunks were sealed or released, which is usually no news for followers. */
+    private void publishChunks() {
+        stream.publishChunks(index, nextSnapshot());
+    }
+
+    private StripeSnapshot nextSnapshot() {
         if (window != null) {
             finalizePassed(window.arrivals());
         } else {
@@ -380,9 +389,7 @@ public final class StripeMemory {
         losses = losses.keptAbove(chunks.floor());
         // After a loss at the stripe's end, the opening has skipped one ordinal, the free ordinal, to stand for the
         // lost events. The snapshot's last ordinal includes it. The `true` says that the stripe is open.
-        stream.publish(
-                index,
-                new StripeSnapshot(
+        return new StripeSnapshot(
                         chunks.view(),
                         window == null ? null : window.arrivals().view(),
                         chunks.count(),
@@ -391,8 +398,7 @@ public final class StripeMemory {
                         frontier().tail(),
                         frontier().position(),
                         Math.max(lastOrdinal, losses.freeOrdinal()),
-                        losses,
-                        true));
+                        losses, true);
     }
 
     /**
@@ -458,8 +464,7 @@ public final class StripeMemory {
 
     /** Seals the active chunk and moves the frontier, if their time has come. */
     void tick() {
-        if (timeline != null && ((activeIsDue() && timeline().seal()) || moveFrontier())) {
-            publish();
+        if (timeline != null && ((activeIsDue() && timeline().seal()) || moveFrontier())) { publishChunks();
         }
     }
 
@@ -527,9 +532,7 @@ public final class StripeMemory {
 
     /** Seals the acknowledged events; returns the frontier. */
     Position seal() {
-        publish();
-        if (timeline().seal()) {
-            publish();
+        publishChunks(); if (timeline().seal()) { publishChunks();
         }
         return frontier().position();
     }
@@ -546,8 +549,7 @@ public final class StripeMemory {
         context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
         losses = losses.advanced(Loss.State.ARCHIVED, loss -> loss.ordinals().last() <= newArchivedOrdinal);
-        if (releaseFolded(depth.events())) {
-            publish();
+        if (releaseFolded(depth.events())) { publishChunks();
         }
     }
 
@@ -580,11 +582,10 @@ public final class StripeMemory {
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
         // The rule is applied to the oldest chunk, again and again. That chunk is released if it is folded, and the
-        // newer chunks still have keepEvents events. mayRelease() makes an exception for tiny chunks of a stream that
-        // nobody reads: they go as soon as there is any newer event.
+        // newer chunks still have keepEvents events. mayRelease() makes exceptions for slow streams.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
-            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk)));
+            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk, newer)));
         };
         return chunks.release(isSurplus) > 0;
     }
@@ -610,7 +611,7 @@ public final class StripeMemory {
             releaseArrivals();
         } else if (timeline != null && TailDepth.followsReaders(context) && releaseFolded(depth.events())) {
             // The stripe is in use, but its readers may need fewer events than before.
-            publish();
+publishChunks();
         }
     }
 

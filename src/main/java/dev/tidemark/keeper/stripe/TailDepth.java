@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.stripe;
 
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
@@ -16,8 +17,11 @@ final class TailDepth {
     /** Events that stay without any reader. */
     static final int SHORT = PageCollector.SHORT;
 
-    /** Events that stay for followers, so that a fold rarely overtakes one. */
-    private static final int FOLLOWED = 1_024;
+    /**
+     * Age up to which folded events stay for followers, so that a fold rarely overtakes one. A follower that lags asks
+     * for its events like a read.
+     */
+    private static final long FOLLOWED_MS = 3_000;
 
     /** A chunk with fewer events takes more heap for itself than for them. */
     private static final int CHUNK_EVENTS_MIN = 4;
@@ -51,17 +55,27 @@ final class TailDepth {
 
     /** The number of newest events to keep now. */
     int events() {
+        return events(context.stream.hasFollowers());
+    }
+
+    private int events(boolean isFollowed) {
         int capacity = context.stream.settings().tailCapacity();
-        int least = Math.max(forTrims(), context.stream.hasFollowers() ? FOLLOWED : SHORT);
+        int least = Math.max(forTrims(), isFollowed ? LiveStream.FOLLOWED_EVENTS : SHORT);
         return followsReaders(context) ? Math.min(capacity, Math.max(least, read())) : capacity;
     }
 
     /**
      * True if a folded chunk may be released although it is among the newest {@link #events}. So a slow stream without
-     * readers keeps only its last chunk.
+     * reads keeps only its last chunk, also if it has followers.
+     *
+     * @param newer number of events after the chunk
      */
-    boolean mayRelease(Chunk chunk) {
-        return chunk.count() < CHUNK_EVENTS_MIN && isUnread() && forTrims() == 0;
+    boolean mayRelease(Chunk chunk, long newer) {
+        if (context.stream.hasFollowers() && context.nowMs() - chunk.ms(chunk.count() - 1) < FOLLOWED_MS) {
+            return false;
+        }
+        return newer >= events(/* isFollowed= */ false)
+                || (chunk.count() < CHUNK_EVENTS_MIN && read() == 0 && forTrims() == 0 && followsReaders(context));
     }
 
     /**

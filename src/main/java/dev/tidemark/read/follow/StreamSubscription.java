@@ -1,5 +1,6 @@
 package dev.tidemark.read.follow;
 
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -351,10 +352,16 @@ public final class StreamSubscription implements Subscription {
             return;
         }
         Position end = snapshot.end();
-        if (paused || !end.isAfter(merge.cursor())) {
+        if (!end.isAfter(merge.cursor())) {
             return;
         }
-        boolean writable = subscriber.writable();
+        boolean writable = !paused && subscriber.writable();
+        if (!writable) {
+            source.stream().recordReadDepth(LiveStream.FOLLOWED_EVENTS);
+        }
+        if (paused) {
+            return;
+        }
         boolean tooFar = !writable && snapshot.countAfter(merge.cursor()) > limits.lagEventsMax();
         // The subscriber has fallen behind if its next event has left memory, if it still waits to skip ahead, or if
         // its connection is blocked and too many events have piled up.
