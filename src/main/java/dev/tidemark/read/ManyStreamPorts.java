@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import java.util.function.IntConsumer;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -12,8 +13,9 @@ import java.util.function.BooleanSupplier;
  *
  * @param idleMs {@code memory.idle_after}
  * @param hasRoomToFollow false while further subscriptions would crowd appends out of the links between nodes
+ * @param subscribers adds to the metric of subscribers
  */
-public record ManyStreamPorts(Names names, long idleMs, BooleanSupplier hasRoomToFollow) {
+public record ManyStreamPorts(Names names, long idleMs, BooleanSupplier hasRoomToFollow, IntConsumer subscribers) {
     /** Maximum number of streams in one page of tails, and of subscriptions on one connection. */
     public static final int STREAMS_MAX = 1_000;
 
@@ -50,11 +52,11 @@ public record ManyStreamPorts(Names names, long idleMs, BooleanSupplier hasRoomT
     public record Listed(List<String> names, List<Integer> missingShards) {}
 
     /** Creates the ports for the streams of a single shard. */
-    public static ManyStreamPorts of(Streams streams, long idleMs) {
+    public static ManyStreamPorts of(Streams streams, long idleMs, IntConsumer subscribers) {
         return new ManyStreamPorts(
                 (prefixes, after, limit) ->
                         Future.succeededFuture(new Listed(streams.names(prefixes, after, limit), List.of())),
                 idleMs,
-                () -> true);
+                () -> true, subscribers);
     }
 }

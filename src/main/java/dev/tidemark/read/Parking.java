@@ -1,5 +1,9 @@
 package dev.tidemark.read;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.IntConsumer;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.ClientMemory;
@@ -29,45 +33,70 @@ public final class Parking {
     private record ParkedAt(StreamName name, Cursor cursor) {}
 
     final Reads reads;
-    final long idleMs;
+    final long idleNs;
+ final TimingWheel wheel;
     final EventLoop loop;
     private final ClientMemory memory;
+    private final IntConsumer subscribers;
+    /** Number of parked subscriptions on shared connections. */
+ private int shared;
 
     /**
-     * For each stream and cursor, the callbacks that wake the subscriptions there. Each entry has exactly one running
+     * For each stream and cursor, the subscriptions there. Each entry has exactly one running
      * or queued {@link #poll}, which alone removes the entry.
      */
-    private final Map<ParkedAt, Set<Runnable>> waiting = new HashMap<>();
+    private final Map<ParkedAt, Set<ParkingSubscription>> waiting = new HashMap<>();
 
-    /** @param idleMs time without an event after which a subscription parks */
-    public Parking(Reads reads, long idleMs, ClientMemory memory, EventLoop loop) {
+    public Parking(Reads reads, ManyStreamPorts ports, ClientMemory memory, EventLoop loop, TimingWheel wheel) {
         this.reads = reads;
-        this.idleMs = idleMs;
+        this.idleNs = ports.idleMs() * 1_000_000;
+        this.subscribers = ports.subscribers();
+        this.wheel = wheel;
         this.memory = memory;
         this.loop = loop;
     }
 
-    /** Number of parked subscriptions. */
+    /**
+     * Starts a subscription that has a connection of its own. One that asks to skip or be closed when it is slow never
+     * parks, because a subscription that wakes reads at its own pace.
+     *
+     * @param subscribe starts an ordinary subscription to the stream
+     */
+    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber, BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe) {
+        return request.slow() == SubscribeRequest.Slow.ARCHIVE
+                ? new ParkingSubscription(name, request, subscriber, subscribe, null, this)
+                : subscribe.apply(request, subscriber);
+    }
+
+    /** Number of parked subscriptions on shared connections. */
     public int count() {
-        return waiting.values().stream().mapToInt(Set::size).sum();
+        return shared;
+    }
+
+    /** Counts subscriptions that park or wake. One with its own connection still counts as a subscriber. */
+    void count(boolean isAlone, int more) {
+        if (isAlone) {
+            subscribers.accept(more);
+        } else {
+            shared += more;
+        }
     }
 
     /**
-     * Runs {@code wake} once, when a subscription from the cursor may have something to deliver. Run the result to
-     * cancel the wait.
+     * Reports each poll's result to a subscription, until the stream may have something after the cursor. Run the
+     * result to cancel the wait.
      */
-    Runnable park(StreamName name, Cursor cursor, Runnable wake) {
-        Set<Runnable> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), parkedAt -> {
+    Runnable park(StreamName name, Cursor cursor, ParkingSubscription one) {
+        Set<ParkingSubscription> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), parkedAt -> {
             loop.post(() -> poll(parkedAt));
-            return new LinkedHashSet<>();
+            return new LinkedHashSet<>(2);
         });
-        all.add(wake);
-        return () -> all.remove(wake);
+        all.add(one); return () -> all.remove(one);
     }
 
     /** Waits once on behalf of all subscriptions at a cursor, and then either wakes them or waits again. */
     private void poll(ParkedAt parkedAt) {
-        Set<Runnable> all = Objects.requireNonNull(waiting.get(parkedAt));
+        Set<ParkingSubscription> all = Objects.requireNonNull(waiting.get(parkedAt));
         if (all.isEmpty()) {
             waiting.remove(parkedAt);
             return;
@@ -79,8 +108,7 @@ public final class Parking {
             // No seam means that the stream may have something after the cursor, or that the call failed.
             if (quiet.seam() == null) {
                 waiting.remove(parkedAt);
-                List.copyOf(all).forEach(Runnable::run);
-            } else {
+                List.copyOf(all).forEach(ParkingSubscription::wake); } else { for (ParkingSubscription one : all) { one.stillAt(quiet.seam()); }
                 poll(parkedAt);
             }
         });

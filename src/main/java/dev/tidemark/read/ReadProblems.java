@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -32,5 +33,9 @@ public final class ReadProblems {
         return failure instanceof Problem problem
                 ? problem
                 : new Problem(Problem.Kind.INTERNAL, "the subscription failed").causedBy(failure);
+    }
+
+    public static Problem deleted(StreamName stream) {
+        return Problem.notFound("stream '" + stream + "' was deleted");
     }
 }

@@ -536,7 +536,10 @@ public final class StreamReads implements Reads, Audits.Port {
         return ports.clock().wallMs();
     }
 
-    /** Number of subscriptions under way. Any thread. */
+    /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
+ public void countParked(int more) { feeds.countParked(more); }
+
+/** Number of subscriptions under way. Any thread. */
     public long subscriptions() {
         return feeds.subscriptions();
     }

@@ -15,7 +15,7 @@
  * <p><b>Reading order.</b> Begin with {@code Reads}, the interface, and {@code StreamReads}, which implements it for
  * one shard. {@code merge.StreamSource} is the access to the three sources, and {@code merge.MergeRead} joins them.
  * {@code merge.RangeRead}, {@code merge.ReverseRead} and {@code merge.TailRead} build on that. Then read {@code
- * follow.StreamSubscription} and {@code follow.StreamFeed}. {@code SharedSubscription}, {@code ConnectionScheduler} and
+ * follow.StreamSubscription} and {@code follow.StreamFeed}. {@code ParkingSubscription}, {@code ConnectionScheduler} and
  * {@code Parking} put many subscriptions on one connection. {@code audit.AuditRead} and {@code
  * audit.StreamVerification} are the checks.
  *

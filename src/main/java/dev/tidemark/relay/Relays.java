@@ -172,7 +172,10 @@ public final class Relays {
         return bytes.get();
     }
 
-    /** Number of subscriptions under way. */
+    /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
+ public void countParked(int more) { subscriptions.addAndGet(more); }
+
+/** Number of subscriptions under way. */
     public long subscriptions() {
         return subscriptions.get();
     }

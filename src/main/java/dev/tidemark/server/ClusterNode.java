@@ -260,7 +260,7 @@ public final class ClusterNode {
                         new ManyStreamPorts(
                                 names.forManyReads(loops),
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
-                                streams::hasRoomToFollow),
+                                streams::hasRoomToFollow, relays::countParked),
                         reads,
                         new Erasures(
                                 (name, member) ->

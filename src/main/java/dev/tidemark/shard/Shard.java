@@ -592,7 +592,7 @@ public final class Shard {
                 ingest,
                 many,
                 new CollectedReads(reads, new VertxLoops(vertx)),
-                ManyStreamPorts.of(streams, options.keeperLimits().idleMs()),
+                ManyStreamPorts.of(streams, options.keeperLimits().idleMs(), reads::countParked),
                 new FoldRequests() {
                     @Override
                     public Future<Position> foldNow(StreamName name) {

@@ -145,8 +145,7 @@ final class EdgeFixture implements AutoCloseable {
                         new ManyStreamPorts(
                                 (prefixes, after, limit) ->
                                         Future.succeededFuture(new ManyStreamPorts.Listed(List.of(), List.of())),
-                                60_000,
-                                () -> true),
+                                60_000, () -> true, parked -> {}),
                         folds,
                         null,
                         groups.port,

@@ -76,7 +76,7 @@ final class Follower {
         follow(site.any(), ms, anyView(), SubscribeRequest.Slow.ARCHIVE);
     }
 
-    /** Subscribes for some time, in place of an earlier request. With an odd time, the subscription may park. */
+    /** Subscribes for some time, in place of an earlier request. With an odd time, the connection is a shared one. */
     @CanIgnoreReturnValue
     Session follow(Owner via, long ms, View view, SubscribeRequest.Slow slow) {
         return follow(
@@ -90,10 +90,10 @@ final class Follower {
         session = next;
         var unused = site.sendVia(via, "follow " + stream.id + " after " + passed + " " + request.view(), backend -> {
             next.loop = Vertx.currentContext();
-            next.subscription = ms % 2 == 1
-                    ? new SharedConnection(via).subscribe(stream.kind.stream, request, next)
-                    : backend.reads().subscribe(stream.kind.stream, request, next);
-            return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> next.subscription.close()));
+            SharedConnection connection = new SharedConnection(via);
+connection.onWake = () -> world.count("wake-ups of parked pages");
+next.subscription = ms % 2 == 1 ? connection.subscribe(stream.kind.stream, request, next) : connection.subscribeAlone(stream.kind.stream, request, next);
+return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> { next.subscription.close(); connection.close.run(); }));
         });
         return next;
     }

@@ -32,6 +32,7 @@ final class Meetings {
         repeated appends = duplicates|duplicate parts|stale sequences
         requests for many streams = parts
         subscriptions = followed events
+        parked pages = wake-ups of parked pages
         groups = groups: .*
         collections = reads of collections
         lifetimes = renewals|refused: FINISHED

@@ -247,4 +247,22 @@ class MemoryScriptsTest {
             }
         });
     }
+
+@Test
+void aQuietRoomKeepsFoldedEventsOnlyForAFollowerThatLacksThem() throws Exception {
+play(SERVER, FOLDERS, s -> {
+s.append("s", "a");
+var page = new ManyFollowsTest.Client(s).page("s", "latest");
+Runnable trickle = () -> List.of("b", "c", "d").forEach(event -> { s.append("s", event); s.fold("s"); s.world.time.run(4_000); });
+page.are("hello caught_up");
+trickle.run();
+assertEquals(1, held(s));
+
+page.client.connection.loop.post(page.subscription::pause);
+trickle.run();
+assertEquals(3, held(s));
+page.client.connection.loop.post(page.subscription::resume);
+page.are("hello caught_up b c d b c d");
+});
+}
 }

@@ -1,10 +1,12 @@
 package dev.tidemark.simulation;
 
+import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ConnectionScheduler;
 import dev.tidemark.read.Parking;
 import dev.tidemark.read.Reads;
-import dev.tidemark.read.SharedSubscription;
+import dev.tidemark.read.ParkingSubscription;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
@@ -21,14 +23,38 @@ final class SharedConnection {
 
     final ConnectionScheduler turns = new ConnectionScheduler(() -> room > 0, loop);
     private final Reads reads;
+private final Clock clock;
+private final TimingWheel wheel;
+/** Ends the ticks. */
+Runnable close;
+
+Runnable onWake = () -> {};
 
     SharedConnection(Owner process) {
         reads = process.backend().reads();
-        parking = new Parking(reads, process.backend().manyReads().idleMs(), process.machine.memory().clients, loop);
+        clock = process.machine.clock();
+        wheel = new TimingWheel(clock.monotonicNs());
+        parking = new Parking(reads, process.backend().manyReads(), process.machine.memory().clients, loop, wheel);
+        tick();
+    }
+
+    private void tick() {
+        wheel.advance(clock.monotonicNs());
+        close = loop.schedule(TimingWheel.TICK_MS, this::tick);
+    }
+
+    /** Subscribes like a page, which has the connection to itself. */
+    Subscription subscribeAlone(StreamName name, SubscribeRequest request, Subscriber subscriber) {
+        return parking.subscribe(name, request, subscriber, (asked, to) -> {
+            if (!asked.equals(request)) {
+                onWake.run();
+            }
+            return reads.subscribe(name, asked, to);
+        });
     }
 
     Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
-        return new SharedSubscription(
+        return new ParkingSubscription(
                 name, request, subscriber, (asked, to) -> reads.subscribe(name, asked, to), turns, parking);
     }
 }

@@ -231,9 +231,9 @@ public final class FollowRoutes {
         if (parking == null) {
             parking = new Parking(
                     backend.reads(),
-                    backend.manyReads().idleMs(),
+                    backend.manyReads(),
                     first.peer.backPressure.clients(),
-                    VertxLoops.of(VertxContexts.root(Vertx.currentContext())));
+                    VertxLoops.of(VertxContexts.root(Vertx.currentContext())), wheel);
         }
         return parking;
     }
@@ -272,7 +272,9 @@ public final class FollowRoutes {
             }
             Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
             var ordinary = subscribing(session, exchange, reads, name, filter);
-            Consumer<SubscribeRequest> subscribe = asked -> session.start(ordinary.apply(asked, session));
+            // A member of a spread stream never becomes idle.
+Parking parks = parameters.text("member") == null ? parking(exchange) : null;
+Consumer<SubscribeRequest> subscribe = asked -> session.start(parks == null ? ordinary.apply(asked, session) : parks.subscribe(name, asked, session, ordinary));
             if (parameters.flag("wait", false)) {
                 AwaitedStream.await(session, request, subscribe);
             }

@@ -13,7 +13,7 @@ import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.read.ConnectionScheduler;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.Parking;
-import dev.tidemark.read.SharedSubscription;
+import dev.tidemark.read.ParkingSubscription;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
@@ -165,7 +165,7 @@ final class ManyFollows implements ClientMessages.Receiver {
         BiFunction<SubscribeRequest, Subscriber, Subscription> ordinary =
                 routes.subscribing(session, exchange, routes.backend.reads(), name, filter);
         Consumer<SubscribeRequest> subscribe = asked -> {
-            session.start(new SharedSubscription(name, asked, session, ordinary, scheduler, parking));
+            session.start(new ParkingSubscription(name, asked, session, ordinary, scheduler, parking));
             if (paused.contains(name)) {
                 session.withSubscription(Subscription::pause);
             }

@@ -56,7 +56,10 @@ public final class StreamFeeds {
         }
     }
 
-    /** Number of subscriptions. Any thread. */
+    /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
+ public void countParked(int more) { subscriptions.addAndGet(more); }
+
+/** Number of subscriptions. Any thread. */
     public long subscriptions() {
         return subscriptions.get();
     }

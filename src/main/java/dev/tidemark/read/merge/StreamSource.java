@@ -325,7 +325,7 @@ public final class StreamSource {
     public Problem deleted() {
         return stream.isRenewed() || stream.hasBegunRenewal()
                 ? renewed(stream)
-                : Problem.notFound("stream '" + stream.name() + "' was deleted");
+                : ReadProblems.deleted(stream.name());
     }
 
     /**

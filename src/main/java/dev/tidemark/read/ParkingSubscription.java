@@ -15,10 +15,10 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of many subscriptions on a connection. This class lies between an ordinary subscription and the real subscriber,
- * and so implements both interfaces. It adds two things, which the subscriber doesn't notice. It takes turns with the
- * connection's other subscriptions, through {@link ConnectionScheduler}. And it <i>parks</i> while the stream has no
- * new events: it closes the ordinary subscription and keeps only the cursor, so that the stream can become idle.
+ * A follower's subscription. This class lies between an ordinary subscription and the real subscriber, and so implements
+ * both interfaces. It adds two things, which the subscriber doesn't notice. It <i>parks</i> while the stream has no new
+ * events: it closes the ordinary subscription and keeps only the cursor, so that the stream can become idle. And on a
+ * shared connection, it takes turns with the other subscriptions, through {@link ConnectionScheduler}.
  *
  * <ol>
  *   <li>QUEUED: waits for a <i>permit</i> from the scheduler, which lets only a few subscriptions start at once.
@@ -32,9 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Runs on the connection's event loop.
  */
-public final class SharedSubscription implements Subscription, Subscriber {
-    /** Number of times that the cursor is checked for progress within {@link Parking#idleMs}. */
+public final class ParkingSubscription implements Subscription, Subscriber {
+    /** Number of times that the cursor is checked for progress within {@link Parking#idleNs}. */
     private static final int CHECKS = 4;
+
+    /** A wake-up that finds the stream unavailable is retried so often, as a running subscription retries its reads. */
+    private static final int RETRIES_MAX = 30;
+
+    private static final long RETRY_MS = 1_000;
 
     private enum State {
         QUEUED,
@@ -47,7 +52,10 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private final StreamName name;
     private final Subscriber subscriber;
     private final BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe;
-    private final ConnectionScheduler scheduler;
+    
+    /** Null if the subscription has a connection of its own. */
+    private final @Nullable ConnectionScheduler scheduler;
+
     private final Parking parking;
 
     private State state = State.QUEUED;
@@ -65,7 +73,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     /** The cursor at the last parking, which is reported while no ordinary subscription runs. */
     private Cursor parkedAt = NOWHERE;
 
-    /** The stream's status at the last parking, which is reported like {@link #parkedAt}. */
+    /** The stream's status at the last poll, which is reported like {@link #parkedAt}. */
     private Seam parkedSeam = Seam.UNKNOWN;
 
     /**
@@ -76,14 +84,21 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     private boolean isPaused;
 
+    /** The cursor at the last check for progress, and the time of the first check that saw it. */
+    private @Nullable Cursor seen;
+
+    private long stillSinceNs;
+
+    /** Number of wake-ups in a row that have failed. */
+    private int retries;
+
     /** @param subscribe starts an ordinary subscription to the stream */
-    public SharedSubscription(
+    public ParkingSubscription(
             StreamName name,
             SubscribeRequest request,
             Subscriber subscriber,
             BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe,
-            ConnectionScheduler scheduler,
-            Parking parking) {
+            @Nullable ConnectionScheduler scheduler, Parking parking) {
         this.name = name;
         this.request = request;
         this.subscriber = subscriber;
@@ -98,6 +113,9 @@ public final class SharedSubscription implements Subscription, Subscriber {
     private void enter(State next) {
         leaveState.run();
         leaveState = () -> {};
+        if ((state == State.PARKED) != (next == State.PARKED)) {
+            parking.count(scheduler == null, next == State.PARKED ? 1 : -1);
+        }
         state = next;
         if (running != null && next != State.RUNNING) {
             running.close();
@@ -151,8 +169,14 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public void hello(StreamId stream, Cursor cursor, Seam seam) {
+        if (greeted != null && scheduler == null && !stream.equals(greeted)) {
+            closed(ReadProblems.deleted(name), parkedAt);
+            return;
+        }
+        retries = 0;
         enter(State.RUNNING);
-        parkWhenStill(cursor, 1);
+        seen = null;
+ leaveState = parking.wheel.add(this::parkWhenStill)::cancel;
         greet(stream, cursor, seam);
     }
 
@@ -171,32 +195,25 @@ public final class SharedSubscription implements Subscription, Subscriber {
      * Checks periodically if the cursor has moved, and parks once it has stood still for the idle time. The cursor is
      * checked instead of the deliveries, because events that a filter leaves out also move it.
      *
-     * @param seen the cursor at the previous check
-     * @param check the number of the coming check since the cursor last moved, from 1 to {@link #CHECKS}
+     * @return the time until the next check
      */
-    private void parkWhenStill(Cursor seen, int check) {
-        leaveState = parking.loop.schedule(Math.max(1, parking.idleMs / CHECKS), () -> {
-            if (state != State.RUNNING) {
-                return;
-            }
-            boolean isStill = isStillAt(seen);
-            // Schedule the next check in any case, because parking may be refused. The count starts again at 1 when the
-            // cursor has moved, and after each attempt to park.
-            parkWhenStill(cursor(), isStill ? check % CHECKS + 1 : 1);
-            if (isStill && check == CHECKS) {
-                // Ask, without a wait, if the stream really ends at the cursor and allows parking. An event may be
-                // delivered before the response comes, so check the cursor again then.
-                parking.reads.await(name, seen, 0).onSuccess(quiet -> {
-                    if (quiet.seam() != null && isStillAt(seen)) {
-                        park(seen, quiet.seam());
-                    }
-                });
-            }
-        });
-    }
-
-    private boolean isStillAt(Cursor seen) {
-        return state == State.RUNNING && isCaughtUp && cursor().equals(seen);
+    private long parkWhenStill(long nowNs) {
+        Cursor at = cursor();
+        if (!isCaughtUp || !at.equals(seen)) {
+            seen = at;
+            stillSinceNs = nowNs;
+        } else if (nowNs - stillSinceNs >= parking.idleNs) {
+            // Parking may be refused. The next attempt then comes after another idle time.
+            stillSinceNs = nowNs;
+            // Ask, without a wait, if the stream really ends at the cursor and allows parking. An event may be
+            // delivered before the response comes, so check the cursor again then.
+            parking.reads.await(name, at, 0).onSuccess(quiet -> {
+                if (quiet.seam() != null && state == State.RUNNING && isCaughtUp && cursor().equals(at)) {
+                    park(at, quiet.seam());
+                }
+            });
+        }
+        return parking.idleNs / CHECKS;
     }
 
     private void park(Cursor at, Seam seam) {
@@ -205,19 +222,26 @@ public final class SharedSubscription implements Subscription, Subscriber {
         parkedSeam = seam;
         // After the wake-up, resume at the cursor. -1 asks for no tail.
         request = new SubscribeRequest(at.toString(), -1, request.view(), request.closeOnGap(), request.slow());
-        leaveState = parking.park(name, at, () -> {
-            if (state == State.PARKED) {
-                enter(State.QUEUED);
-                drained();
-            }
-        });
+        leaveState = parking.park(name, at, this);
+    }
+
+    /** Takes a newer status of a stream that still ends at the cursor. */
+    void stillAt(Seam seam) {
+        parkedSeam = seam;
+    }
+
+    void wake() {
+        if (state == State.PARKED) {
+            enter(State.QUEUED);
+            drained();
+        }
     }
 
     // ---- calls from the ordinary subscription
 
     @Override
     public void events(List<Slice> events) {
-        scheduler.wrote();
+        if (scheduler != null) { scheduler.wrote(); }
         subscriber.events(events);
     }
 
@@ -247,20 +271,46 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public void closed(Problem problem, Cursor cursor) {
+        boolean isWakingAlone = state == State.STARTING && greeted != null && scheduler == null;
+        if (isWakingAlone && problem.kind().retryable() && retries++ < RETRIES_MAX) {
+            enter(State.PARKED);
+            leaveState = parking.loop.schedule(RETRY_MS, this::wake);
+            return;
+        }
         Cursor reached = state == State.RUNNING ? cursor : parkedAt;
         close();
-        subscriber.closed(problem, reached);
+        // A follower with its own connection ends with its stream, even if another stream has the name by now.
+        boolean isReplaced = isWakingAlone && problem.kind() == Problem.Kind.GENERATION_CHANGED;
+        subscriber.closed(isReplaced ? ReadProblems.deleted(name) : problem, reached);
+    }
+
+    @Override
+    public void interrupted(Problem problem, Cursor cursor) {
+        if (scheduler == null && greeted == null) {
+            close();
+            subscriber.interrupted(problem, cursor);
+        } else {
+            closed(problem, cursor);
+        }
     }
 
     @Override
     public boolean writable() {
-        return scheduler.mayWrite(this) && subscriber.writable();
+        return (scheduler == null || scheduler.mayWrite(this)) && subscriber.writable();
     }
 
     @Override
     public @Nullable ReadPermit requestRead() {
         // A subscription that is still at its parked cursor has just woken up, and goes first.
-        return scheduler.toRead(this, cursor().equals(parkedAt));
+        boolean hasWoken = cursor().equals(parkedAt);
+        if (scheduler != null) {
+            return scheduler.toRead(this, hasWoken);
+        }
+        if (isCaughtUp && !hasWoken) {
+            // The events that woke the subscription have left memory before the subscriber could take them all.
+            fellBehind(cursor());
+        }
+        return ReadPermit.FREE;
     }
 
     // ---- calls from the subscriber
@@ -272,7 +322,7 @@ public final class SharedSubscription implements Subscription, Subscriber {
     @Override
     public void drained() {
         if (state == State.QUEUED) {
-            Optional.ofNullable(scheduler.toStart(this, greeted != null)).ifPresent(this::start);
+            Optional.ofNullable(scheduler == null ? ReadPermit.FREE : scheduler.toStart(this, greeted != null)).ifPresent(this::start);
         } else if (state == State.RUNNING && running != null) {
             running.drained();
         }
@@ -302,12 +352,12 @@ public final class SharedSubscription implements Subscription, Subscriber {
 
     @Override
     public boolean liveLogReachable() {
-        return state != State.RUNNING || running == null || running.liveLogReachable();
+        return state == State.RUNNING && running != null ? running.liveLogReachable() : retries == 0;
     }
 
     @Override
     public void close() {
-        scheduler.leave(this);
+        if (scheduler != null) { scheduler.leave(this); }
         enter(State.CLOSED);
     }
 }
