@@ -97,7 +97,7 @@ public record LiveLogKeys(String prefix) {
 
     /** Key of a stripe's live log. */
     public String live(StripeId stripe) {
-        return tag(stripe) + ":live";
+        return key(stripe, "live");
     }
 
     /**
@@ -108,8 +108,8 @@ public record LiveLogKeys(String prefix) {
         return "tidemark:" + identity(stripe);
     }
 
-    private String tag(StripeId stripe) {
-        return prefix + ":{" + identity(stripe) + "}";
+    private String key(StripeId stripe, String kind) {
+        return prefix + ":{" + identity(stripe) + "}:" + kind;
     }
 
     private static String identity(StripeId stripe) {
@@ -119,12 +119,12 @@ public record LiveLogKeys(String prefix) {
 
     /** Key of a stripe's quarantine, with copies of the foreign entries from its live log. */
     public String quarantine(StripeId stripe) {
-        return tag(stripe) + ":quarantine";
+        return key(stripe, "quarantine");
     }
 
     /** Key of the copy that replaces the live log when its last id is lowered. */
     public String restored(StripeId stripe) {
-        return tag(stripe) + ":restored";
+        return key(stripe, "restored");
     }
 
     /** Key of the copy of a stream's seam. */

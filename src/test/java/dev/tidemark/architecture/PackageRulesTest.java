@@ -403,7 +403,7 @@ class PackageRulesTest {
     static final ArchRule FEW_CLASSES_USE_THE_INTERNALS_OF_VERTX = classes()
             .that()
             .haveNameNotMatching("dev[.]tidemark[.](runtime[.]Vertx(Buffers|Contexts|Network)"
-                    + "|http[.]exchange[.]RequestDecoder|livelog[.]redis[.]WriteCoalescing)")
+                    + "|http[.]exchange[.]RequestDecoder|livelog[.]redis[.]CommandPipeline)")
             .should(new ArchCondition<>("use only the public API of Vert.x") {
                 private static final Pattern INTERNAL =
                         Pattern.compile("io[/.]vertx[/.](\\w+[/.])*(impl|internal)[/.][\\w/.]+");

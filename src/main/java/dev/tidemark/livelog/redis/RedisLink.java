@@ -5,7 +5,6 @@ import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.livelog.LiveLogKeys;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
-import dev.tidemark.runtime.HeapRoom;
 import dev.tidemark.runtime.VertxContexts;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Context;
@@ -19,7 +18,6 @@ import io.vertx.redis.client.Redis;
 import io.vertx.redis.client.RedisConnection;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
-import io.vertx.redis.client.ResponseType;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -46,6 +44,7 @@ public final class RedisLink {
     private final Context context;
     private final Redis client;
     private final RedisConnection connection;
+private final CommandPipeline pipeline;
     private final RedisSettings settings;
     private final long timeoutMs;
     private final Clock clock;
@@ -61,7 +60,7 @@ public final class RedisLink {
     private boolean open = true;
     private boolean retiring;
     private boolean delivering;
-    private boolean matchesByOrder;
+    
     /** The replicas that must have a write before it completes; null if none must. */
     private @Nullable Replicas replicas;
 
@@ -77,14 +76,14 @@ public final class RedisLink {
             RedisSettings settings,
             long timeoutMs,
             Clock clock,
-            Runnable onClosed) {
-        this.context = context;
+            Runnable onClosed, @Nullable Handler<Response> pushes) { this.context = context;
         this.client = own.client();
         this.connection = own.connection();
         this.settings = settings;
         this.timeoutMs = timeoutMs;
         this.clock = clock;
         this.onClosed = onClosed;
+ pipeline = new CommandPipeline(connection, pushes, cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost));
     }
 
     /**
@@ -118,8 +117,7 @@ public final class RedisLink {
         ProtocolVersion protocol = pushes == null ? ProtocolVersion.RESP2 : ProtocolVersion.RESP3;
         Function<RedisSettings, Future<RedisLink>> open =
                 there -> DedicatedConnection.open(context, there, timeoutMs, protocol)
-                        .map(own -> new RedisLink(context, own, there, timeoutMs, clock, onClosed))
-                        .map(link -> link.listen(pushes));
+                        .map(own -> new RedisLink(context, own, there, timeoutMs, clock, onClosed, pushes).listen());
         PrimaryLookup lookup = settings.address().lookup();
         return lookup == null
                 ? open.apply(settings)
@@ -150,47 +148,11 @@ public final class RedisLink {
         return promise.future();
     }
 
-    /**
-     * Passes Redis's push messages to {@code pushes}.
-     *
-     * <p>The Redis client (5.2.3) mistakes a push message for the response to the oldest command, and removes that command from its queue. From then on the
-     * client is off by one response, and the last response arrives at this handler. So responses are matched by their order, and not by the command that the
-     * client names.
-     */
-    private void routePushes(Handler<Response> pushes) {
-        matchesByOrder = true;
-        connection.handler(message -> {
-            if (message != null && message.type() == ResponseType.PUSH) {
-                pushes.handle(message);
-            } else if (!queue.isEmpty()) {
-                Future<Response> response = message instanceof Throwable error
-                        ? Future.failedFuture(error)
-                        : Future.succeededFuture(message);
-                onResponse(commandFor(queue.element()), response);
-            }
-        });
-    }
-
-    /** The command that a response belongs to. */
-    private SentCommand commandFor(SentCommand named) {
-        if (matchesByOrder) {
-            for (SentCommand sent : queue) {
-                if (sent.response == null) {
-                    return sent;
-                }
-            }
-        }
-        return named;
-    }
-
-    private RedisLink listen(@Nullable Handler<Response> pushes) {
-        boolean unused = WriteCoalescing.on(connection);
+    private RedisLink listen() {
         connection.endHandler(none -> lost("Redis closed it"));
         connection.exceptionHandler(cause -> lost(String.valueOf(cause.getMessage())));
         pings = VertxContexts.setPeriodic(context, settings.silenceMsMax(timeoutMs) / 3, id -> ping());
-        if (pushes != null) {
-            routePushes(pushes);
-        }
+        
         return this;
     }
 
@@ -326,17 +288,18 @@ public final class RedisLink {
         return VertxContexts.failed(context, new LiveLogException(Kind.NOT_SENT, why));
     }
 
-    /**
-     * Hands a command to the client, which writes it into one array. If there is no room for that, the client throws before it has sent
-     * anything.
-     */
+    /** Queues a command for the next write. If there is no room for that, the command fails as not sent. */
     private void transmit(SentCommand sent) {
-        try {
-            connection.send(sent.request).onComplete(done -> onResponse(commandFor(sent), done));
-        } catch (OutOfMemoryError noRoom) {
-            HeapRoom.throwUnlessLarge(noRoom, sent.bytes);
-            sent.response = notSent("the heap has no room now for a command of " + sent.bytes + " bytes");
+        if (!pipeline.send(sent.request, done -> onResponse(sent, done))) {
+            sent.response = notSent("there is no memory now for a command of " + sent.bytes + " bytes");
             context.runOnContext(later -> deliver());
+        }
+    }
+
+    /** Sends a command of the link itself. The waiting commands depend on it, so a failure ends the connection. */
+    private void sendOwn(Request request, Handler<AsyncResult<Response>> then) {
+        if (!pipeline.send(request, then)) {
+            lost("there is no memory for a command");
         }
     }
 
@@ -350,9 +313,7 @@ public final class RedisLink {
             isAwaitingReplicas = true;
             context.runOnContext(none -> {
                 int required = asked.required();
-                connection
-                        .send(Replicas.waitCommand(required, timeoutMs))
-                        .onComplete(done -> replicated(asked, required, done));
+                sendOwn(Replicas.waitCommand(required, timeoutMs), done -> replicated(asked, required, done));
             });
         }
     }
@@ -362,10 +323,7 @@ public final class RedisLink {
         if (!open) {
             return;
         }
-        if (done.failed() && !RedisErrors.isResponse(done.cause())) {
-            lost(String.valueOf(done.cause().getMessage()));
-            return;
-        }
+        
         int count = done.failed() ? 0 : done.result().toInteger();
         Replicas.Verdict verdict = asked.judge(count, required);
         waitingSinceNs = clock.monotonicNs();
@@ -389,9 +347,7 @@ public final class RedisLink {
         if (sent.response != null) {
             return;
         }
-        if (cause != null && !RedisErrors.isResponse(cause)) {
-            lost(String.valueOf(cause.getMessage()));
-        } else if (cause != null && !sent.resent && RedisErrors.isNoScript(cause)) {
+        if (cause != null && !sent.resent && RedisErrors.isNoScript(cause)) {
             resend(sent);
         } else {
             sent.response = done;
@@ -404,11 +360,7 @@ public final class RedisLink {
     private void resend(SentCommand sent) {
         sent.resent = true;
         for (Request load : List.of(Scripts.load(Scripts.APPEND), Scripts.load(PackQueue.SCRIPT))) {
-            connection.send(load).onComplete(done -> {
-                if (done.failed() && !RedisErrors.isResponse(done.cause())) {
-                    lost(String.valueOf(done.cause().getMessage()));
-                }
-            });
+            sendOwn(load, loaded -> {});
         }
         transmit(sent);
     }
@@ -486,7 +438,8 @@ public final class RedisLink {
         List<SentCommand> unanswered = List.copyOf(queue);
         queue.clear();
         bytesInFlight = 0;
-        client.close();
+        pipeline.close();
+client.close();
         context.owner().cancelTimer(pings);
         Future<Response> unknown = Future.failedFuture(new LiveLogException(Kind.UNKNOWN, why));
         for (SentCommand sent : unanswered) {

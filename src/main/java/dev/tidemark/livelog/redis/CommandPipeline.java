@@ -1,0 +1,146 @@
+package dev.tidemark.livelog.redis;
+
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.redis.client.RedisConnection;
+import io.vertx.redis.client.impl.PooledRedisConnection;
+import io.vertx.redis.client.impl.RedisConnectionInternal;
+import io.netty.buffer.ByteBuf;
+import io.vertx.core.AsyncResult;
+import io.vertx.core.Future;
+import io.vertx.core.Handler;
+import io.vertx.redis.client.Request;
+import io.vertx.redis.client.Response;
+import io.vertx.redis.client.ResponseType;
+import io.vertx.redis.client.impl.CommandImpl;
+import io.vertx.redis.client.impl.RequestImpl;
+import java.lang.reflect.Field;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the commands of one iteration of an event loop into one pooled buffer, and matches the responses by their order. The Redis client
+ * connects, logs in and parses. Runs on the connection's event loop.
+ *
+ * <p>The client's own {@code send} grows an array and flushes for each command, and mistakes a push message for a response. Its {@code
+ * batch} returns the responses of all commands or of none. The client doesn't show its socket, so that is taken from a private field.
+ */
+final class CommandPipeline {
+    private static final String SOCKET_FIELD = "netSocket";
+    private static final int BUFFER_BYTES = 16 << 10;
+    /** Most bytes around an argument: a mark, ten digits and two line ends. */
+    private static final int FRAME_BYTES = 15;
+
+    private static final int LINE_END = '\r' << 8 | '\n';
+
+    private final NetSocketInternal socket;
+    private final Handler<Throwable> onFailure;
+    private final Runnable flush = this::flush;
+    private final ArrayDeque<Handler<AsyncResult<Response>>> waiting = new ArrayDeque<>();
+    private @Nullable ByteBuf unsent;
+
+    /**
+     * Takes over a connection without commands in flight. All further commands must pass through this object.
+     *
+     * @param pushes receives Redis's push messages; null if none are wanted
+     * @param onFailure called if a write fails
+     */
+    CommandPipeline(RedisConnection connection, @Nullable Handler<Response> pushes, Handler<Throwable> onFailure) {
+        this.socket = socketOf(connection);
+        this.onFailure = onFailure;
+        // The client passes on each message for which it has no command of its own.
+        connection.handler(message -> {
+            if (pushes != null && message != null && message.type() == ResponseType.PUSH) {
+                pushes.handle(message);
+            } else if (!waiting.isEmpty()) {
+                waiting.remove().handle(message instanceof Throwable error ? Future.failedFuture(error) : Future.succeededFuture(message));
+            }
+        });
+    }
+
+    private static NetSocketInternal socketOf(RedisConnection connection) {
+        try {
+            RedisConnectionInternal actual = ((PooledRedisConnection) connection).actual();
+            Field field = actual.getClass().getDeclaredField(SOCKET_FIELD);
+            field.setAccessible(true);
+            return (NetSocketInternal) field.get(actual);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("this version of the Redis client has no field " + SOCKET_FIELD, e);
+        }
+    }
+
+    /**
+     * Queues a command for the next write.
+     *
+     * @param then gets Redis's response or error; isn't called if the connection ends first
+     * @return false if there is no memory for the command; nothing of it is sent then
+     */
+    boolean send(Request request, Handler<AsyncResult<Response>> then) {
+        ByteBuf out = roomFor(bytesMax(request)); if (out != null) { waiting.add(then); encode(request, out); } return out != null;
+    }
+
+    static int bytesMax(Request request) {
+        long bytes = FRAME_BYTES + ((CommandImpl) request.command()).getBytes().length;
+        List<byte[]> arguments = ((RequestImpl) request).getArgs();
+        for (int i = 0; i < arguments.size(); i++) {
+            bytes += FRAME_BYTES + arguments.get(i).length;
+        }
+        return Math.toIntExact(bytes);
+    }
+
+    /** Writes a command as an array of bulk strings. */
+    static void encode(Request request, ByteBuf out) {
+        List<byte[]> arguments = ((RequestImpl) request).getArgs();
+        writeNumber(arguments.size() + 1, out.writeByte('*'));
+        out.writeShort(LINE_END).writeBytes(((CommandImpl) request.command()).getBytes());
+        for (int i = 0; i < arguments.size(); i++) {
+            writeNumber(arguments.get(i).length, out.writeByte('$'));
+            out.writeShort(LINE_END).writeBytes(arguments.get(i)).writeShort(LINE_END);
+        }
+    }
+
+    private static void writeNumber(int number, ByteBuf out) {
+        if (number >= 10) {
+            writeNumber(number / 10, out);
+        }
+        out.writeByte('0' + number % 10);
+    }
+
+    private @Nullable ByteBuf roomFor(int bytes) {
+        if (unsent != null && unsent.writableBytes() >= bytes) {
+            return unsent;
+        }
+        ByteBuf next; try { next = socket.channelHandlerContext().alloc().directBuffer(Math.max(BUFFER_BYTES, bytes)); } catch (OutOfMemoryError full) { return null; }
+        if (unsent == null) {
+            socket.channelHandlerContext().executor().execute(flush);
+        } else {
+            write(unsent);
+        }
+        unsent = next;
+        return next;
+    }
+
+    private void write(ByteBuf commands) {
+        var unused = socket.channelHandlerContext().write(commands).addListener(written -> {
+            if (!written.isSuccess()) {
+                // Not within the caller's send.
+                socket.channelHandlerContext().executor().execute(() -> onFailure.handle(written.cause()));
+            }
+        });
+    }
+
+    private void flush() {
+        ByteBuf commands = unsent;
+        if (commands != null) {
+            unsent = null;
+            write(commands);
+            socket.channelHandlerContext().flush();
+        }
+    }
+
+    /** Writes the queued commands, and ignores all further responses. */
+    void close() {
+        waiting.clear();
+        flush();
+    }
+}
