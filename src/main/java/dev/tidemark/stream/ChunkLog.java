@@ -23,7 +23,10 @@ public final class ChunkLog {
     private final Generation generation;
     private final int stripe;
     private final SliceMerge.Order order;
-    private ChunkBuilder active;
+    /** Stands for the active chunk while there is none, and never gets an event. */
+private final ChunkBuilder empty;
+
+private ChunkBuilder active;
     /** The sealed chunks, at indexes {@code from} to {@code to - 1}. Views share this array, so the part that they see never changes. */
     private Chunk[] sealed = new Chunk[CAPACITY_MIN];
 
@@ -44,14 +47,7 @@ public final class ChunkLog {
         this.generation = stripe.stream().generation();
         this.stripe = stripe.index();
         this.order = order;
-        active = newActive();
-    }
-
-    private ChunkBuilder newActive() {
-        return order == SliceMerge.Order.ID
-                ? new ChunkBuilder(generation, stripe)
-                : ChunkBuilder.inArrivalOrder(generation, stripe);
-    }
+        empty = new ChunkBuilder(generation, stripe.index()); active = empty; }
 
     /**
      * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
@@ -60,8 +56,7 @@ public final class ChunkLog {
      * @param firstBytes the room that the first event needs, which is all that a slow stream's chunk takes
      */
     private ChunkBuilder presizedActive(StreamSettings settings, int firstBytes) {
-        if (order != SliceMerge.Order.ID) {
-            return active;
+        if (order != SliceMerge.Order.ID) { return ChunkBuilder.inArrivalOrder(generation, stripe);
         }
         if (from == to) {
             return new ChunkBuilder(generation, stripe, 1, firstBytes);
@@ -100,8 +95,7 @@ public final class ChunkLog {
             return false;
         }
         addSealed(active.seal());
-        active = newActive();
-        return true;
+        active = empty; return true;
     }
 
     /** Adds a whole chunk at the end. */
@@ -128,7 +122,7 @@ public final class ChunkLog {
         to = 0;
         sealedBytes = 0;
         sealedEvents = 0;
-        active = newActive();
+        active = empty;
         for (Slice slice : older) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 add(slice.chunk().event(i), settings);

@@ -73,7 +73,7 @@ public final class ChunkView {
      * The oldest events above {@code key}: at most {@code eventsMax}, up to and including the event that reaches {@code bytesMax} of JSON.
      */
     List<Slice> after(Position key, int eventsMax, long bytesMax) {
-        List<Slice> slices = new ArrayList<>();
+        List<Slice> slices = new ArrayList<>(2);
         int wanted = eventsMax;
         long room = bytesMax;
         for (int c = firstAfter(key); c < size() && wanted > 0 && room > 0; c++) {

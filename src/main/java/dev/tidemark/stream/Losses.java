@@ -109,8 +109,7 @@ public record Losses(List<Loss> all) {
     }
 
     /** The ordinal that the {@link Loss.Kind#END} of a stripe has left free; 0 if there is none. */
-    public long freeOrdinal() {
-        for (Loss loss : all) {
+    public long freeOrdinal() { for (int i = 0; i < all.size(); i++) { Loss loss = all.get(i);
             if (loss.kind() == Loss.Kind.END) {
                 return loss.ordinals().last();
             }

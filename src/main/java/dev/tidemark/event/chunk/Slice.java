@@ -32,7 +32,7 @@ public record Slice(Chunk chunk, int from, int to) {
     }
 
     public Position last() {
-        return chunk.position(to - 1);
+        return to == chunk.count() ? chunk.last() : chunk.position(to - 1);
     }
 
     /** Bytes of the events' JSON objects. */

@@ -136,7 +136,7 @@ public final class PendingAppend {
 
     /** Responds with the ids of the events. */
     public void succeed() {
-        promise.tryComplete(new Appends.Appended(minted.stream().map(Event::id).toList(), lastEntry()));
+        promise.tryComplete(new Appends.Appended(idsOf(minted), lastEntry()));
     }
 
     /** Responds to a repeated request with the ids of its first try. */
@@ -158,8 +158,10 @@ public final class PendingAppend {
 
     /** Ids of the events in the present try. */
     RequestIds ids() {
-        return RequestIds.of(minted.stream().map(Event::id).toList());
-    }
+        return RequestIds.of(idsOf(minted)); }
+
+private static List<Position> idsOf(List<Event> events) {
+return events.size() == 1 ? List.of(events.get(0).id()) : events.stream().map(Event::id).toList(); }
 
     /**
      * Stores the producer, the body's hash and the ids in the request's first event, so that a retry can be recognized
@@ -167,7 +169,7 @@ public final class PendingAppend {
      */
     private static void mark(List<Event> fresh, ProducerRequest of) {
         Event first = fresh.get(0);
-        RequestIds ids = RequestIds.of(fresh.stream().map(Event::id).toList());
+        RequestIds ids = RequestIds.of(idsOf(fresh));
         EventExtras extras =
                 new EventExtras(of.producer(), new RequestMark(of.body(), ids), first.voided(), first.sequence());
         fresh.set(
