@@ -1,5 +1,9 @@
 package dev.tidemark.cli;
 
+import java.util.concurrent.CompletionStage;
+import java.net.http.WebSocket;
+import java.net.http.HttpClient;
+import java.net.URI;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
@@ -48,7 +52,7 @@ final class ServerTraining {
         for (int start = 0; start < 2; start++) {
             Server server = Server.start(configuration);
             try (TidemarkClient client = TidemarkClient.at(server.url())) {
-                use(client);
+                use(client); followOverWebSocket(server.url());
             } finally {
                 server.stop();
             }
@@ -78,4 +82,17 @@ final class ServerTraining {
             boolean isInTime = delivered.await(EVENT_WAIT_SECONDS, TimeUnit.SECONDS);
         }
     }
+
+/** Pages are the first to come back after a restart. */
+private static void followOverWebSocket(String url) throws InterruptedException {
+CountDownLatch caughtUp = new CountDownLatch(1);
+URI target = URI.create(url.replaceFirst("^http", "ws") + "/v1/streams/all%2Fa/subscribe?tail=1");
+var socket = HttpClient.newHttpClient().newWebSocketBuilder().buildAsync(target, new WebSocket.Listener() {
+@Override
+public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+if (text.toString().contains("caught_up")) { caughtUp.countDown(); }
+return WebSocket.Listener.super.onText(from, text, last);
+}});
+boolean isInTime = caughtUp.await(EVENT_WAIT_SECONDS, TimeUnit.SECONDS);
+}
 }

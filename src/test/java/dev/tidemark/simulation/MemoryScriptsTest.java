@@ -106,14 +106,13 @@ class MemoryScriptsTest {
     }
 
     @Test
-    void anOpeningLoadsAShortTailAndKnowsTheLiveLog() throws Exception {
+    void anOpeningLoadsAShortTailOnlyForAReaderAndKnowsTheLiveLog() throws Exception {
         play(SERVER, FOLDERS, s -> {
             List<String> all = fill(s, Map.of());
             s.stopAndStart();
             all.addAll(s.flood("s", 1));
-            assertEquals(17, held(s));
-            assertEquals(501, s.figures().reads().knownSeam(s.kept("s")).liveEvents());
-            s.assertWhole("s", all);
+            assertEquals(1, held(s));
+            assertEquals(501, s.figures().reads().knownSeam(s.kept("s")).liveEvents()); s.assertWhole("s", all); s.stopAndStart(); assertTailFrom(MEMORY, s, 10, all); assertEquals(16, held(s));
         });
     }
 

@@ -491,7 +491,7 @@ public final class StripeOpening {
     /** Reads backwards until enough is loaded; true if the whole live log was read. */
     private Future<Boolean> loadNewest(Position below) {
         // The first page is short, because the entries' size isn't known yet.
-        int count = newest.isEmpty() ? TailDepth.SHORT : StripeContext.PAGE;
+        int count = newest.isEmpty() ? firstPageEvents() : StripeContext.PAGE;
         return appender.rangeReverse(context.stripe, below, Position.ZERO, count)
                 .compose(page -> {
                     for (Event event : page.events()) {
@@ -509,6 +509,12 @@ public final class StripeOpening {
                     return page.full() && !enough ? loadNewest(page.last()) : Future.succeededFuture(!page.full());
                 });
     }
+
+    /** A short tail for a reader that waits. Other callers need only the unfolded events, and the one before them. */
+private int firstPageEvents() {
+if (context.published.readDepth > 0 || !TailDepth.followsReaders(context) || !isLastKnown()) { return TailDepth.SHORT; }
+return (int) Math.min(TailDepth.SHORT, 1 + Math.max(0, acknowledged.ordinal() - archived.lastOrdinal()));
+}
 
     /**
      * Derives the result from the loaded entries of a stream without a window.
