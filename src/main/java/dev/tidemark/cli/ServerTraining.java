@@ -1,9 +1,5 @@
 package dev.tidemark.cli;
 
-import java.util.concurrent.CompletionStage;
-import java.net.http.WebSocket;
-import java.net.http.HttpClient;
-import java.net.URI;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
@@ -22,10 +18,14 @@ import dev.tidemark.server.config.LogFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -52,7 +52,8 @@ final class ServerTraining {
         for (int start = 0; start < 2; start++) {
             Server server = Server.start(configuration);
             try (TidemarkClient client = TidemarkClient.at(server.url())) {
-                use(client); followOverWebSocket(server.url());
+                use(client);
+                followOverWebSocket(server.url());
             } finally {
                 server.stop();
             }
@@ -83,16 +84,19 @@ final class ServerTraining {
         }
     }
 
-/** Pages are the first to come back after a restart. */
-private static void followOverWebSocket(String url) throws InterruptedException {
-CountDownLatch caughtUp = new CountDownLatch(1);
-URI target = URI.create(url.replaceFirst("^http", "ws") + "/v1/streams/all%2Fa/subscribe?tail=1");
-var socket = HttpClient.newHttpClient().newWebSocketBuilder().buildAsync(target, new WebSocket.Listener() {
-@Override
-public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
-if (text.toString().contains("caught_up")) { caughtUp.countDown(); }
-return WebSocket.Listener.super.onText(from, text, last);
-}});
-boolean isInTime = caughtUp.await(EVENT_WAIT_SECONDS, TimeUnit.SECONDS);
-}
+    /** Pages are the first to come back after a restart. */
+    private static void followOverWebSocket(String url) throws InterruptedException {
+        CountDownLatch caughtUp = new CountDownLatch(1);
+        URI target = URI.create(url.replaceFirst("^http", "ws") + "/v1/streams/all%2Fa/subscribe?tail=1");
+        var socket = HttpClient.newHttpClient().newWebSocketBuilder().buildAsync(target, new WebSocket.Listener() {
+            @Override
+            public CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
+                if (text.toString().contains("caught_up")) {
+                    caughtUp.countDown();
+                }
+                return WebSocket.Listener.super.onText(from, text, last);
+            }
+        });
+        boolean isInTime = caughtUp.await(EVENT_WAIT_SECONDS, TimeUnit.SECONDS);
+    }
 }

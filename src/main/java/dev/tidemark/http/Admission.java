@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
  * and host names that an attacker has pointed to this machine. Names must match exactly, never as substrings.
  */
 final class Admission {
+    private static final Pattern SCHEME = Pattern.compile("[a-z][a-z0-9+.-]*");
     private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
     /** The refusals that were logged already. Shared by all event loops. */
     private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
@@ -267,7 +268,7 @@ final class Admission {
         int end = origin.indexOf("://");
         HostAndPort authority = end < 0 ? null : parseOrNull(origin.substring(end + 3));
         String scheme = origin.substring(0, Math.max(0, end)).toLowerCase(Locale.ROOT);
-        if (authority == null || !scheme.matches("[a-z][a-z0-9+.-]*")) {
+        if (authority == null || !SCHEME.matcher(scheme).matches()) {
             return null;
         }
         int defaultPort = scheme.equals("http") ? 80 : scheme.equals("https") ? 443 : -1;

@@ -136,7 +136,9 @@ public final class Parameters {
     }
 
     public boolean flag(String name, boolean otherwise) {
-        return choice(name, otherwise ? "true" : "false", "true", "false").equals("true");
+        return text(name) == null
+                ? otherwise
+                : choice(name, "", "true", "false").equals("true");
     }
 
     /** The value, which must be one of {@code allowed}; {@code otherwise} if the parameter is absent. */

@@ -36,6 +36,7 @@ final class Routes {
     private static final String STREAM = "/v1/streams/[^/]*";
     private static final String GROUP = "/groups/[^/]*";
     private static final String APPEND = "append";
+    private static final String SUBSCRIBE = "subscribe";
     private static final String TAIL = "tail";
     private static final String WITHOUT_SLASH = "leave out the '/' at the end of the path";
     private static final Pattern WHILE_STOPPING = Pattern.compile(
@@ -47,6 +48,7 @@ final class Routes {
     private final Backend backend;
     private final AppendRoute append;
     private final ReadRoutes read;
+    private final FollowRoutes follow;
     private final DurableRoutes durable;
     private final WebFiles files = new WebFiles();
     private final Router router;
@@ -64,6 +66,7 @@ final class Routes {
             Clock clock) {
         this.backend = backend;
         this.durable = durable;
+        this.follow = follow;
         MemberRoutes members = new MemberRoutes(backend, limits);
         append = new AppendRoute(backend, limits, metrics, clock);
         read = new ReadRoutes(backend, members, follow, limits);
@@ -74,7 +77,7 @@ final class Routes {
         at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, metrics, clock)::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
-        at("subscribe", STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
+        at(SUBSCRIBE, STREAM + "/subscribe", follow::webSocket, HttpMethod.GET);
         at(
                 "tails",
                 TailsRoute.PATH,
@@ -230,7 +233,7 @@ final class Routes {
     }
 
     /**
-     * Handles a request whose host and origin have been checked. Appends and tails bypass the router, which would add a tenth to a tail's cost. The router
+     * Handles a request whose host and origin have been checked. Appends, tails and WebSockets bypass the router, which would add a tenth to a tail's cost. The router
      * knows them too, for {@code HEAD} and {@code Allow}.
      */
     void handle(Exchange exchange) {
@@ -242,6 +245,9 @@ final class Routes {
         } else if (method.equals(HttpMethod.POST) && exchange.target.isBelowStream("/events")) {
             exchange.route = APPEND;
             append.handle(exchange, exchange.permitted(Right.WRITE));
+        } else if (method.equals(HttpMethod.GET) && exchange.target.isBelowStream("/subscribe")) {
+            exchange.route = SUBSCRIBE;
+            follow.webSocket(exchange);
         } else if (exchange.target.isDurable()) {
             if (METHODS.contains(method)) {
                 durable.handle(exchange);

@@ -496,7 +496,9 @@ public final class KeeperStream implements LiveStream {
     /** Like {@link #publish}, but wakes no follower if only the chunks have changed. */
     public void publishChunks(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
-        if (!snapshot.hasWindow() && endsAlike(before, snapshot) && before.losses().equals(snapshot.losses())) {
+        if (!snapshot.hasWindow()
+                && endsAlike(before, snapshot)
+                && before.losses().equals(snapshot.losses())) {
             stripes.get(stripe).snapshot = snapshot;
             changes.changed();
         } else {
@@ -505,7 +507,9 @@ public final class KeeperStream implements LiveStream {
     }
 
     private static boolean endsAlike(StripeSnapshot before, StripeSnapshot now) {
-        return before.isOpen() && before.tail().equals(now.tail()) && before.frontier().equals(now.frontier());
+        return before.isOpen()
+                && before.tail().equals(now.tail())
+                && before.frontier().equals(now.frontier());
     }
 
     public void publish(int stripe, StripeSnapshot snapshot) {
@@ -513,9 +517,7 @@ public final class KeeperStream implements LiveStream {
         stripes.get(stripe).snapshot = snapshot;
         CollectionHooks collections = collectionHooks.get();
         // Collections that copy this stream need to know only if it has opened, or its tail or frontier has moved.
-        if (collections != null
-                && snapshot.isOpen()
-                && !endsAlike(before, snapshot)) {
+        if (collections != null && snapshot.isOpen() && !endsAlike(before, snapshot)) {
             collections.advanced(this);
         }
         changes.changed();

@@ -1,12 +1,12 @@
 package dev.tidemark.read;
 
-import java.util.function.IntConsumer;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
 
 /**
  * The ports and settings that reads of many streams need besides {@link Reads}.
@@ -57,6 +57,7 @@ public record ManyStreamPorts(Names names, long idleMs, BooleanSupplier hasRoomT
                 (prefixes, after, limit) ->
                         Future.succeededFuture(new Listed(streams.names(prefixes, after, limit), List.of())),
                 idleMs,
-                () -> true, subscribers);
+                () -> true,
+                subscribers);
     }
 }

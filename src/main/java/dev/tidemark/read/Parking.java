@@ -1,21 +1,20 @@
 package dev.tidemark.read;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiFunction;
-import java.util.function.IntConsumer;
-import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.runtime.TimingWheel;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.IntConsumer;
 
 /**
  * Holds the parked subscriptions of one event loop. A parked subscription is only a cursor that waits for the next
@@ -34,12 +33,12 @@ public final class Parking {
 
     final Reads reads;
     final long idleNs;
- final TimingWheel wheel;
+    final TimingWheel wheel;
     final EventLoop loop;
     private final ClientMemory memory;
     private final IntConsumer subscribers;
     /** Number of parked subscriptions on shared connections. */
- private int shared;
+    private int shared;
 
     /**
      * For each stream and cursor, the subscriptions there. Each entry has exactly one running
@@ -62,7 +61,11 @@ public final class Parking {
      *
      * @param subscribe starts an ordinary subscription to the stream
      */
-    public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber, BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe) {
+    public Subscription subscribe(
+            StreamName name,
+            SubscribeRequest request,
+            Subscriber subscriber,
+            BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe) {
         return request.slow() == SubscribeRequest.Slow.ARCHIVE
                 ? new ParkingSubscription(name, request, subscriber, subscribe, null, this)
                 : subscribe.apply(request, subscriber);
@@ -91,7 +94,8 @@ public final class Parking {
             loop.post(() -> poll(parkedAt));
             return new LinkedHashSet<>(2);
         });
-        all.add(one); return () -> all.remove(one);
+        all.add(one);
+        return () -> all.remove(one);
     }
 
     /** Waits once on behalf of all subscriptions at a cursor, and then either wakes them or waits again. */
@@ -108,7 +112,11 @@ public final class Parking {
             // No seam means that the stream may have something after the cursor, or that the call failed.
             if (quiet.seam() == null) {
                 waiting.remove(parkedAt);
-                List.copyOf(all).forEach(ParkingSubscription::wake); } else { for (ParkingSubscription one : all) { one.stillAt(quiet.seam()); }
+                List.copyOf(all).forEach(ParkingSubscription::wake);
+            } else {
+                for (ParkingSubscription one : all) {
+                    one.stillAt(quiet.seam());
+                }
                 poll(parkedAt);
             }
         });

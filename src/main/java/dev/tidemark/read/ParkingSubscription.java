@@ -52,7 +52,7 @@ public final class ParkingSubscription implements Subscription, Subscriber {
     private final StreamName name;
     private final Subscriber subscriber;
     private final BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe;
-    
+
     /** Null if the subscription has a connection of its own. */
     private final @Nullable ConnectionScheduler scheduler;
 
@@ -98,7 +98,8 @@ public final class ParkingSubscription implements Subscription, Subscriber {
             SubscribeRequest request,
             Subscriber subscriber,
             BiFunction<SubscribeRequest, Subscriber, Subscription> subscribe,
-            @Nullable ConnectionScheduler scheduler, Parking parking) {
+            @Nullable ConnectionScheduler scheduler,
+            Parking parking) {
         this.name = name;
         this.request = request;
         this.subscriber = subscriber;
@@ -176,7 +177,7 @@ public final class ParkingSubscription implements Subscription, Subscriber {
         retries = 0;
         enter(State.RUNNING);
         seen = null;
- leaveState = parking.wheel.add(this::parkWhenStill)::cancel;
+        leaveState = parking.wheel.add(this::parkWhenStill)::cancel;
         greet(stream, cursor, seam);
     }
 
@@ -241,7 +242,9 @@ public final class ParkingSubscription implements Subscription, Subscriber {
 
     @Override
     public void events(List<Slice> events) {
-        if (scheduler != null) { scheduler.wrote(); }
+        if (scheduler != null) {
+            scheduler.wrote();
+        }
         subscriber.events(events);
     }
 
@@ -322,7 +325,8 @@ public final class ParkingSubscription implements Subscription, Subscriber {
     @Override
     public void drained() {
         if (state == State.QUEUED) {
-            Optional.ofNullable(scheduler == null ? ReadPermit.FREE : scheduler.toStart(this, greeted != null)).ifPresent(this::start);
+            Optional.ofNullable(scheduler == null ? ReadPermit.FREE : scheduler.toStart(this, greeted != null))
+                    .ifPresent(this::start);
         } else if (state == State.RUNNING && running != null) {
             running.drained();
         }
@@ -357,7 +361,9 @@ public final class ParkingSubscription implements Subscription, Subscriber {
 
     @Override
     public void close() {
-        if (scheduler != null) { scheduler.leave(this); }
+        if (scheduler != null) {
+            scheduler.leave(this);
+        }
         enter(State.CLOSED);
     }
 }

@@ -1,10 +1,10 @@
 package dev.tidemark.read;
 
-import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 
 /** Creates the errors that end a read or a subscription, so that shards and relays use the same text. */
 public final class ReadProblems {

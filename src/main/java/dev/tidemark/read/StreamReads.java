@@ -537,9 +537,11 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
- public void countParked(int more) { feeds.countParked(more); }
+    public void countParked(int more) {
+        feeds.countParked(more);
+    }
 
-/** Number of subscriptions under way. Any thread. */
+    /** Number of subscriptions under way. Any thread. */
     public long subscriptions() {
         return feeds.subscriptions();
     }

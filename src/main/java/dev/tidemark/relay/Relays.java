@@ -173,9 +173,11 @@ public final class Relays {
     }
 
     /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
- public void countParked(int more) { subscriptions.addAndGet(more); }
+    public void countParked(int more) {
+        subscriptions.addAndGet(more);
+    }
 
-/** Number of subscriptions under way. */
+    /** Number of subscriptions under way. */
     public long subscriptions() {
         return subscriptions.get();
     }

@@ -260,7 +260,8 @@ public final class ClusterNode {
                         new ManyStreamPorts(
                                 names.forManyReads(loops),
                                 configuration.get(ConfigurationKey.MEMORY_IDLE_AFTER),
-                                streams::hasRoomToFollow, relays::countParked),
+                                streams::hasRoomToFollow,
+                                relays::countParked),
                         reads,
                         new Erasures(
                                 (name, member) ->

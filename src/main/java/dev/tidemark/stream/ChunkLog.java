@@ -24,9 +24,9 @@ public final class ChunkLog {
     private final int stripe;
     private final SliceMerge.Order order;
     /** Stands for the active chunk while there is none, and never gets an event. */
-private final ChunkBuilder empty;
+    private final ChunkBuilder empty;
 
-private ChunkBuilder active;
+    private ChunkBuilder active;
     /** The sealed chunks, at indexes {@code from} to {@code to - 1}. Views share this array, so the part that they see never changes. */
     private Chunk[] sealed = new Chunk[CAPACITY_MIN];
 
@@ -47,7 +47,9 @@ private ChunkBuilder active;
         this.generation = stripe.stream().generation();
         this.stripe = stripe.index();
         this.order = order;
-        empty = new ChunkBuilder(generation, stripe.index()); active = empty; }
+        empty = new ChunkBuilder(generation, stripe.index());
+        active = empty;
+    }
 
     /**
      * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
@@ -56,7 +58,8 @@ private ChunkBuilder active;
      * @param firstBytes the room that the first event needs, which is all that a slow stream's chunk takes
      */
     private ChunkBuilder presizedActive(StreamSettings settings, int firstBytes) {
-        if (order != SliceMerge.Order.ID) { return ChunkBuilder.inArrivalOrder(generation, stripe);
+        if (order != SliceMerge.Order.ID) {
+            return ChunkBuilder.inArrivalOrder(generation, stripe);
         }
         if (from == to) {
             return new ChunkBuilder(generation, stripe, 1, firstBytes);
@@ -95,7 +98,8 @@ private ChunkBuilder active;
             return false;
         }
         addSealed(active.seal());
-        active = empty; return true;
+        active = empty;
+        return true;
     }
 
     /** Adds a whole chunk at the end. */

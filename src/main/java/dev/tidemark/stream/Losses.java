@@ -29,7 +29,9 @@ public record Losses(List<Loss> all) {
 
     /** The same losses, with some in a later state. */
     public Losses advanced(Loss.State next, Predicate<Loss> which) {
- if (all.isEmpty()) { return this; }
+        if (all.isEmpty()) {
+            return this;
+        }
         Stream<Loss> advanced = all.stream().map(loss -> which.test(loss) ? loss.with(next) : loss);
         return new Losses(advanced.toList());
     }
@@ -109,7 +111,9 @@ public record Losses(List<Loss> all) {
     }
 
     /** The ordinal that the {@link Loss.Kind#END} of a stripe has left free; 0 if there is none. */
-    public long freeOrdinal() { for (int i = 0; i < all.size(); i++) { Loss loss = all.get(i);
+    public long freeOrdinal() {
+        for (int i = 0; i < all.size(); i++) {
+            Loss loss = all.get(i);
             if (loss.kind() == Loss.Kind.END) {
                 return loss.ordinals().last();
             }

@@ -157,7 +157,8 @@ public final class StreamSnapshot {
 
     private long sum(ToLongFunction<StripeSnapshot> metric) {
         long sum = 0;
-        for (int i = 0; i < stripes.size(); i++) { sum += metric.applyAsLong(stripes.get(i));
+        for (int i = 0; i < stripes.size(); i++) {
+            sum += metric.applyAsLong(stripes.get(i));
         }
         return sum;
     }
@@ -165,7 +166,8 @@ public final class StreamSnapshot {
     /** Time in the id of the oldest sealed event above {@code position}, Unix milliseconds; {@link Long#MAX_VALUE} if there is none. */
     public long oldestSealedMsAfter(Position position) {
         long oldest = Long.MAX_VALUE;
-        for (int i = 0; i < stripes.size(); i++) { oldest = Math.min(oldest, stripes.get(i).oldestSealedMsAfter(position));
+        for (int i = 0; i < stripes.size(); i++) {
+            oldest = Math.min(oldest, stripes.get(i).oldestSealedMsAfter(position));
         }
         return oldest;
     }
@@ -186,8 +188,10 @@ public final class StreamSnapshot {
      * {@code bytesMax} of JSON.
      */
     public List<Slice> after(Position position, int eventsMax, long bytesMax) {
-        if (stripes.size() == 1) { return Slice.through(stripes.get(0).after(position, eventsMax, bytesMax), frontier); }
-return SliceMerge.oldest(
+        if (stripes.size() == 1) {
+            return Slice.through(stripes.get(0).after(position, eventsMax, bytesMax), frontier);
+        }
+        return SliceMerge.oldest(
                 each(stripe -> Slice.through(stripe.after(position, eventsMax, bytesMax), frontier)),
                 eventsMax,
                 bytesMax);

@@ -145,7 +145,9 @@ final class EdgeFixture implements AutoCloseable {
                         new ManyStreamPorts(
                                 (prefixes, after, limit) ->
                                         Future.succeededFuture(new ManyStreamPorts.Listed(List.of(), List.of())),
-                                60_000, () -> true, parked -> {}),
+                                60_000,
+                                () -> true,
+                                parked -> {}),
                         folds,
                         null,
                         groups.port,

@@ -91,9 +91,14 @@ final class Follower {
         var unused = site.sendVia(via, "follow " + stream.id + " after " + passed + " " + request.view(), backend -> {
             next.loop = Vertx.currentContext();
             SharedConnection connection = new SharedConnection(via);
-connection.onWake = () -> world.count("wake-ups of parked pages");
-next.subscription = ms % 2 == 1 ? connection.subscribe(stream.kind.stream, request, next) : connection.subscribeAlone(stream.kind.stream, request, next);
-return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> { next.subscription.close(); connection.close.run(); }));
+            connection.onWake = () -> world.count("wake-ups of parked pages");
+            next.subscription = ms % 2 == 1
+                    ? connection.subscribe(stream.kind.stream, request, next)
+                    : connection.subscribeAlone(stream.kind.stream, request, next);
+            return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> {
+                next.subscription.close();
+                connection.close.run();
+            }));
         });
         return next;
     }

@@ -65,15 +65,18 @@ class ManyFollowsTest {
         }
 
         /** Follows on a connection of its own. */
-Messages page(String stream, String after, boolean closeOnGap, SubscribeRequest.Slow slow) {
-Messages got = new Messages(this, stream);
-connection.loop.post(() -> got.subscription = connection.subscribeAlone(new StreamName(stream), new SubscribeRequest(after, -1, View.LIVE, closeOnGap, slow), got));
-return got;
-}
+        Messages page(String stream, String after, boolean closeOnGap, SubscribeRequest.Slow slow) {
+            Messages got = new Messages(this, stream);
+            connection.loop.post(() -> got.subscription = connection.subscribeAlone(
+                    new StreamName(stream), new SubscribeRequest(after, -1, View.LIVE, closeOnGap, slow), got));
+            return got;
+        }
 
-Messages page(String stream, String after) { return page(stream, after, false, SubscribeRequest.Slow.ARCHIVE); }
+        Messages page(String stream, String after) {
+            return page(stream, after, false, SubscribeRequest.Slow.ARCHIVE);
+        }
 
-void take(long count) {
+        void take(long count) {
             connection.room = count;
             connection.loop.post(connection.turns::drained);
             scene.world.time.run(500);

@@ -112,7 +112,11 @@ class MemoryScriptsTest {
             s.stopAndStart();
             all.addAll(s.flood("s", 1));
             assertEquals(1, held(s));
-            assertEquals(501, s.figures().reads().knownSeam(s.kept("s")).liveEvents()); s.assertWhole("s", all); s.stopAndStart(); assertTailFrom(MEMORY, s, 10, all); assertEquals(16, held(s));
+            assertEquals(501, s.figures().reads().knownSeam(s.kept("s")).liveEvents());
+            s.assertWhole("s", all);
+            s.stopAndStart();
+            assertTailFrom(MEMORY, s, 10, all);
+            assertEquals(16, held(s));
         });
     }
 
@@ -247,21 +251,25 @@ class MemoryScriptsTest {
         });
     }
 
-@Test
-void aQuietRoomKeepsFoldedEventsOnlyForAFollowerThatLacksThem() throws Exception {
-play(SERVER, FOLDERS, s -> {
-s.append("s", "a");
-var page = new ManyFollowsTest.Client(s).page("s", "latest");
-Runnable trickle = () -> List.of("b", "c", "d").forEach(event -> { s.append("s", event); s.fold("s"); s.world.time.run(4_000); });
-page.are("hello caught_up");
-trickle.run();
-assertEquals(1, held(s));
+    @Test
+    void aQuietRoomKeepsFoldedEventsOnlyForAFollowerThatLacksThem() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.append("s", "a");
+            var page = new ManyFollowsTest.Client(s).page("s", "latest");
+            Runnable trickle = () -> List.of("b", "c", "d").forEach(event -> {
+                s.append("s", event);
+                s.fold("s");
+                s.world.time.run(4_000);
+            });
+            page.are("hello caught_up");
+            trickle.run();
+            assertEquals(1, held(s));
 
-page.client.connection.loop.post(page.subscription::pause);
-trickle.run();
-assertEquals(3, held(s));
-page.client.connection.loop.post(page.subscription::resume);
-page.are("hello caught_up b c d b c d");
-});
-}
+            page.client.connection.loop.post(page.subscription::pause);
+            trickle.run();
+            assertEquals(3, held(s));
+            page.client.connection.loop.post(page.subscription::resume);
+            page.are("hello caught_up b c d b c d");
+        });
+    }
 }

@@ -97,7 +97,7 @@ class ShardSimulationTest {
                 "reads beside an erasure",
                 "filtered reads",
                 "followed events",
-"wake-ups of parked pages",
+                "wake-ups of parked pages",
                 "drained groups",
                 "spoiled files",
                 "reads of uneven members",

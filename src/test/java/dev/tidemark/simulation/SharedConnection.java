@@ -1,16 +1,16 @@
 package dev.tidemark.simulation;
 
-import dev.tidemark.runtime.Clock;
-import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.ConnectionScheduler;
 import dev.tidemark.read.Parking;
-import dev.tidemark.read.Reads;
 import dev.tidemark.read.ParkingSubscription;
+import dev.tidemark.read.Reads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
+import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxLoops;
 import io.vertx.core.Vertx;
 
@@ -23,12 +23,12 @@ final class SharedConnection {
 
     final ConnectionScheduler turns = new ConnectionScheduler(() -> room > 0, loop);
     private final Reads reads;
-private final Clock clock;
-private final TimingWheel wheel;
-/** Ends the ticks. */
-Runnable close;
+    private final Clock clock;
+    private final TimingWheel wheel;
+    /** Ends the ticks. */
+    Runnable close;
 
-Runnable onWake = () -> {};
+    Runnable onWake = () -> {};
 
     SharedConnection(Owner process) {
         reads = process.backend().reads();

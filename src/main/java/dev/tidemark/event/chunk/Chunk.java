@@ -26,8 +26,8 @@ public final class Chunk {
     private final int count;
     private final int slabLength;
     private final List<byte[]> blocks;
-/** Cached, because every search of a stream's chunks compares it. Threads may race, as a position is immutable. */
-private @Nullable Position last;
+    /** Cached, because every search of a stream's chunks compares it. Threads may race, as a position is immutable. */
+    private @Nullable Position last;
 
     /** Null if the columns have the slab. */
     private final @Nullable PackedSlab packed;
@@ -111,7 +111,12 @@ private @Nullable Position last;
     }
 
     public Position last() {
-        Position known = last; if (known == null) { known = position(count - 1); last = known; } return known;
+        Position known = last;
+        if (known == null) {
+            known = position(count - 1);
+            last = known;
+        }
+        return known;
     }
 
     /** Stripe of an event. */
@@ -191,7 +196,10 @@ private @Nullable Position last;
     }
 
     /** Index of the first event above {@code position}; {@link #count()} if there is none. */
-    public int firstAfter(Position position) { if (count == 1) { return last().isAfter(position) ? 0 : 1; }
+    public int firstAfter(Position position) {
+        if (count == 1) {
+            return last().isAfter(position) ? 0 : 1;
+        }
         return first(i -> Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0);
     }
 

@@ -62,7 +62,7 @@ public final class ChunkBuilder {
         return new ChunkBuilder(Order.GIVEN, new Columns(generation, 0, events, slabBytes));
     }
 
-    /** A builder for stripe 0 that writes into a borrowed slab, or into a larger one. It must end with {@link #sealWithoutSlab}. */
+    /** A builder for stripe 0 that writes into a borrowed slab, or into a larger one. Its views are valid until the slab is used again; {@link #sealWithoutSlab} makes a lasting chunk. */
     public static ChunkBuilder over(byte[] slab, Generation generation, int events) {
         return new ChunkBuilder(Order.ID, new Columns(generation, 0, events, slab));
     }

@@ -1,12 +1,11 @@
 package dev.tidemark.http.exchange;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
-import java.net.URLDecoder;
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,6 @@ public record RequestTarget(
     private static final String GROUPS = "/groups";
     private static final Pattern ABSOLUTE = Pattern.compile("(?i)https?://([^/?]*)/?(.*)");
     private static final Pattern NOT_ASCII = Pattern.compile("\\P{ASCII}");
-    private static final Pattern NOT_ENCODED = Pattern.compile("%(?![0-9a-fA-F]{2})|[^\\x00-\\xff]");
 
     /** @throws Problem bad request, if {@code uri} can't be the target of a request to a server */
     public static RequestTarget parse(String uri) {
@@ -123,12 +121,10 @@ public record RequestTarget(
         if (isPlain(raw, form)) {
             return raw;
         }
-        if (!NOT_ENCODED.matcher(raw).find()) {
-            String encoded = form ? raw : raw.replace("+", "%2B");
-            byte[] bytes = URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1);
-            if (ByteScan.isUtf8(bytes, 0, bytes.length)) {
-                return new String(bytes, UTF_8);
-            }
+        byte[] bytes = new byte[raw.length()];
+        int length = unescape(raw, form, bytes);
+        if (length >= 0 && ByteScan.isUtf8(bytes, 0, length)) {
+            return new String(bytes, 0, length, UTF_8);
         }
         throw Problem.badParameter(
                 what, "'" + Problem.quote(raw) + "' isn't percent-encoded UTF-8; a '%' is written %25");
@@ -142,5 +138,25 @@ public record RequestTarget(
             }
         }
         return true;
+    }
+
+    /** Returns the number of bytes written; -1 if an escape is broken, or a character is no byte. */
+    private static int unescape(String raw, boolean form, byte[] to) {
+        int length = 0;
+        for (int i = 0; i < raw.length(); i++) {
+            char c = raw.charAt(i);
+            if (c == '%'
+                    && i + 2 < raw.length()
+                    && HexFormat.isHexDigit(raw.charAt(i + 1))
+                    && HexFormat.isHexDigit(raw.charAt(i + 2))) {
+                to[length++] = (byte) HexFormat.fromHexDigits(raw, i + 1, i + 3);
+                i += 2;
+            } else if (c == '%' || c > 0xff) {
+                return -1;
+            } else {
+                to[length++] = (byte) (form && c == '+' ? ' ' : c);
+            }
+        }
+        return length;
     }
 }

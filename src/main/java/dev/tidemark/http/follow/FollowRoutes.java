@@ -233,7 +233,8 @@ public final class FollowRoutes {
                     backend.reads(),
                     backend.manyReads(),
                     first.peer.backPressure.clients(),
-                    VertxLoops.of(VertxContexts.root(Vertx.currentContext())), wheel);
+                    VertxLoops.of(VertxContexts.root(Vertx.currentContext())),
+                    wheel);
         }
         return parking;
     }
@@ -273,8 +274,9 @@ public final class FollowRoutes {
             Reads reads = MemberRoutes.backendFor(backend, name, parameters).reads();
             var ordinary = subscribing(session, exchange, reads, name, filter);
             // A member of a spread stream never becomes idle.
-Parking parks = parameters.text("member") == null ? parking(exchange) : null;
-Consumer<SubscribeRequest> subscribe = asked -> session.start(parks == null ? ordinary.apply(asked, session) : parks.subscribe(name, asked, session, ordinary));
+            Parking parks = parameters.text("member") == null ? parking(exchange) : null;
+            Consumer<SubscribeRequest> subscribe = asked -> session.start(
+                    parks == null ? ordinary.apply(asked, session) : parks.subscribe(name, asked, session, ordinary));
             if (parameters.flag("wait", false)) {
                 AwaitedStream.await(session, request, subscribe);
             }

@@ -98,7 +98,12 @@ public final class JsonOut {
 
     @CanIgnoreReturnValue
     public JsonOut number(long number) {
-        return ascii(Long.toString(number));
+        if (number < 0 || number > 9) {
+            return ascii(Long.toString(number));
+        }
+        room(1);
+        bytes[length++] = (byte) ('0' + number);
+        return this;
     }
 
     @CanIgnoreReturnValue

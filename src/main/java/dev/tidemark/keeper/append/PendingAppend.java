@@ -158,10 +158,14 @@ public final class PendingAppend {
 
     /** Ids of the events in the present try. */
     RequestIds ids() {
-        return RequestIds.of(idsOf(minted)); }
+        return RequestIds.of(idsOf(minted));
+    }
 
-private static List<Position> idsOf(List<Event> events) {
-return events.size() == 1 ? List.of(events.get(0).id()) : events.stream().map(Event::id).toList(); }
+    private static List<Position> idsOf(List<Event> events) {
+        return events.size() == 1
+                ? List.of(events.get(0).id())
+                : events.stream().map(Event::id).toList();
+    }
 
     /**
      * Stores the producer, the body's hash and the ids in the request's first event, so that a retry can be recognized

@@ -69,9 +69,9 @@ final class LastIdRepair {
     /** The state of this stripe's own key. A foreign key under its name is moved aside first. */
     private Future<LiveLogState> ownState() {
         Future<StripeAppender.Displaced> verified = appender.verifyKey(context.stripe, expected);
-// Redis runs the commands in order, so both share a round trip.
-Future<LiveLogState> state = appender.state(context.stripe);
-return verified.compose(displaced -> {
+        // Redis runs the commands in order, so both share a round trip.
+        Future<LiveLogState> state = appender.state(context.stripe);
+        return verified.compose(displaced -> {
             if (!displaced.to().isEmpty()) {
                 context.loop.counters.quarantined.add(displaced.entries());
                 LOG.warn(
@@ -80,7 +80,8 @@ return verified.compose(displaced -> {
                         displaced.entries(),
                         displaced.mark().isEmpty() ? "others" : displaced.mark(),
                         displaced.to());
-            } return state;
+            }
+            return state;
         });
     }
 

@@ -390,15 +390,16 @@ public final class StripeMemory {
         // After a loss at the stripe's end, the opening has skipped one ordinal, the free ordinal, to stand for the
         // lost events. The snapshot's last ordinal includes it. The `true` says that the stripe is open.
         return new StripeSnapshot(
-                        chunks.view(),
-                        window == null ? null : window.arrivals().view(),
-                        chunks.count(),
-                        chunks.floor(),
-                        chunks.floorOrdinal(),
-                        frontier().tail(),
-                        frontier().position(),
-                        Math.max(lastOrdinal, losses.freeOrdinal()),
-                        losses, true);
+                chunks.view(),
+                window == null ? null : window.arrivals().view(),
+                chunks.count(),
+                chunks.floor(),
+                chunks.floorOrdinal(),
+                frontier().tail(),
+                frontier().position(),
+                Math.max(lastOrdinal, losses.freeOrdinal()),
+                losses,
+                true);
     }
 
     /**
@@ -464,7 +465,8 @@ public final class StripeMemory {
 
     /** Seals the active chunk and moves the frontier, if their time has come. */
     void tick() {
-        if (timeline != null && ((activeIsDue() && timeline().seal()) || moveFrontier())) { publishChunks();
+        if (timeline != null && ((activeIsDue() && timeline().seal()) || moveFrontier())) {
+            publishChunks();
         }
     }
 
@@ -532,7 +534,9 @@ public final class StripeMemory {
 
     /** Seals the acknowledged events; returns the frontier. */
     Position seal() {
-        publishChunks(); if (timeline().seal()) { publishChunks();
+        publishChunks();
+        if (timeline().seal()) {
+            publishChunks();
         }
         return frontier().position();
     }
@@ -549,7 +553,8 @@ public final class StripeMemory {
         context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
         losses = losses.advanced(Loss.State.ARCHIVED, loss -> loss.ordinals().last() <= newArchivedOrdinal);
-        if (releaseFolded(depth.events())) { publishChunks();
+        if (releaseFolded(depth.events())) {
+            publishChunks();
         }
     }
 
@@ -585,7 +590,8 @@ public final class StripeMemory {
         // newer chunks still have keepEvents events. mayRelease() makes exceptions for slow streams.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
             long newer = chunks.count() - chunk.count();
-            return !chunk.last().isAfter(watermark) && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk, newer)));
+            return !chunk.last().isAfter(watermark)
+                    && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk, newer)));
         };
         return chunks.release(isSurplus) > 0;
     }
@@ -611,7 +617,7 @@ public final class StripeMemory {
             releaseArrivals();
         } else if (timeline != null && TailDepth.followsReaders(context) && releaseFolded(depth.events())) {
             // The stripe is in use, but its readers may need fewer events than before.
-publishChunks();
+            publishChunks();
         }
     }
 

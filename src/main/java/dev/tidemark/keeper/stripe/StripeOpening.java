@@ -511,10 +511,12 @@ public final class StripeOpening {
     }
 
     /** A short tail for a reader that waits. Other callers need only the unfolded events, and the one before them. */
-private int firstPageEvents() {
-if (context.published.readDepth > 0 || !TailDepth.followsReaders(context) || !isLastKnown()) { return TailDepth.SHORT; }
-return (int) Math.min(TailDepth.SHORT, 1 + Math.max(0, acknowledged.ordinal() - archived.lastOrdinal()));
-}
+    private int firstPageEvents() {
+        if (context.published.readDepth > 0 || !TailDepth.followsReaders(context) || !isLastKnown()) {
+            return TailDepth.SHORT;
+        }
+        return (int) Math.min(TailDepth.SHORT, 1 + Math.max(0, acknowledged.ordinal() - archived.lastOrdinal()));
+    }
 
     /**
      * Derives the result from the loaded entries of a stream without a window.

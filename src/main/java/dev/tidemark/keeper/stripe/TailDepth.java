@@ -1,10 +1,10 @@
 package dev.tidemark.keeper.stripe;
 
-import dev.tidemark.stream.LiveStream;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.PageCollector;
+import dev.tidemark.stream.LiveStream;
 
 /**
  * Decides how many of a stripe's newest events stay in memory once they are folded. On the keeper's event loop.

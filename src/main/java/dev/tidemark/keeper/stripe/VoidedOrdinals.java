@@ -68,7 +68,9 @@ public final class VoidedOrdinals {
 
     /** All ranges that the archive doesn't account for yet, written or not. */
     public List<OrdinalRange> all() {
-        return written.isEmpty() && unwritten.isEmpty() ? List.of() : Stream.concat(written.stream(), unwritten.stream()).toList();
+        return written.isEmpty() && unwritten.isEmpty()
+                ? List.of()
+                : Stream.concat(written.stream(), unwritten.stream()).toList();
     }
 
     /** Forgets the ranges at or below {@code ordinal}, because the archive accounts for them. */

@@ -1,17 +1,17 @@
 package dev.tidemark.livelog.redis;
 
-import io.vertx.core.internal.net.NetSocketInternal;
-import io.vertx.redis.client.RedisConnection;
-import io.vertx.redis.client.impl.PooledRedisConnection;
-import io.vertx.redis.client.impl.RedisConnectionInternal;
 import io.netty.buffer.ByteBuf;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.redis.client.RedisConnection;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import io.vertx.redis.client.ResponseType;
 import io.vertx.redis.client.impl.CommandImpl;
+import io.vertx.redis.client.impl.PooledRedisConnection;
+import io.vertx.redis.client.impl.RedisConnectionInternal;
 import io.vertx.redis.client.impl.RequestImpl;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
@@ -53,7 +53,11 @@ final class CommandPipeline {
             if (pushes != null && message != null && message.type() == ResponseType.PUSH) {
                 pushes.handle(message);
             } else if (!waiting.isEmpty()) {
-                waiting.remove().handle(message instanceof Throwable error ? Future.failedFuture(error) : Future.succeededFuture(message));
+                waiting.remove()
+                        .handle(
+                                message instanceof Throwable error
+                                        ? Future.failedFuture(error)
+                                        : Future.succeededFuture(message));
             }
         });
     }
@@ -76,7 +80,12 @@ final class CommandPipeline {
      * @return false if there is no memory for the command; nothing of it is sent then
      */
     boolean send(Request request, Handler<AsyncResult<Response>> then) {
-        ByteBuf out = roomFor(bytesMax(request)); if (out != null) { waiting.add(then); encode(request, out); } return out != null;
+        ByteBuf out = roomFor(bytesMax(request));
+        if (out != null) {
+            waiting.add(then);
+            encode(request, out);
+        }
+        return out != null;
     }
 
     static int bytesMax(Request request) {
@@ -110,7 +119,12 @@ final class CommandPipeline {
         if (unsent != null && unsent.writableBytes() >= bytes) {
             return unsent;
         }
-        ByteBuf next; try { next = socket.channelHandlerContext().alloc().directBuffer(Math.max(BUFFER_BYTES, bytes)); } catch (OutOfMemoryError full) { return null; }
+        ByteBuf next;
+        try {
+            next = socket.channelHandlerContext().alloc().directBuffer(Math.max(BUFFER_BYTES, bytes));
+        } catch (OutOfMemoryError full) {
+            return null;
+        }
         if (unsent == null) {
             socket.channelHandlerContext().executor().execute(flush);
         } else {

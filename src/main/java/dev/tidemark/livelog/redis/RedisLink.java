@@ -44,7 +44,7 @@ public final class RedisLink {
     private final Context context;
     private final Redis client;
     private final RedisConnection connection;
-private final CommandPipeline pipeline;
+    private final CommandPipeline pipeline;
     private final RedisSettings settings;
     private final long timeoutMs;
     private final Clock clock;
@@ -60,7 +60,7 @@ private final CommandPipeline pipeline;
     private boolean open = true;
     private boolean retiring;
     private boolean delivering;
-    
+
     /** The replicas that must have a write before it completes; null if none must. */
     private @Nullable Replicas replicas;
 
@@ -76,14 +76,19 @@ private final CommandPipeline pipeline;
             RedisSettings settings,
             long timeoutMs,
             Clock clock,
-            Runnable onClosed, @Nullable Handler<Response> pushes) { this.context = context;
+            Runnable onClosed,
+            @Nullable Handler<Response> pushes) {
+        this.context = context;
         this.client = own.client();
         this.connection = own.connection();
         this.settings = settings;
         this.timeoutMs = timeoutMs;
         this.clock = clock;
         this.onClosed = onClosed;
- pipeline = new CommandPipeline(connection, pushes, cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost));
+        pipeline = new CommandPipeline(
+                connection,
+                pushes,
+                cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost));
     }
 
     /**
@@ -152,7 +157,7 @@ private final CommandPipeline pipeline;
         connection.endHandler(none -> lost("Redis closed it"));
         connection.exceptionHandler(cause -> lost(String.valueOf(cause.getMessage())));
         pings = VertxContexts.setPeriodic(context, settings.silenceMsMax(timeoutMs) / 3, id -> ping());
-        
+
         return this;
     }
 
@@ -323,7 +328,7 @@ private final CommandPipeline pipeline;
         if (!open) {
             return;
         }
-        
+
         int count = done.failed() ? 0 : done.result().toInteger();
         Replicas.Verdict verdict = asked.judge(count, required);
         waitingSinceNs = clock.monotonicNs();
@@ -439,7 +444,7 @@ private final CommandPipeline pipeline;
         queue.clear();
         bytesInFlight = 0;
         pipeline.close();
-client.close();
+        client.close();
         context.owner().cancelTimer(pings);
         Future<Response> unknown = Future.failedFuture(new LiveLogException(Kind.UNKNOWN, why));
         for (SentCommand sent : unanswered) {

@@ -57,9 +57,11 @@ public final class StreamFeeds {
     }
 
     /** Adds parked subscriptions to {@link #subscriptions()}. Any thread. */
- public void countParked(int more) { subscriptions.addAndGet(more); }
+    public void countParked(int more) {
+        subscriptions.addAndGet(more);
+    }
 
-/** Number of subscriptions. Any thread. */
+    /** Number of subscriptions. Any thread. */
     public long subscriptions() {
         return subscriptions.get();
     }

@@ -1,6 +1,5 @@
 package dev.tidemark.read.follow;
 
-import dev.tidemark.stream.LiveStream;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
@@ -22,6 +21,7 @@ import dev.tidemark.read.merge.VisibleEvents;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.MemoryUse;
+import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;

@@ -323,9 +323,7 @@ public final class StreamSource {
 
     /** The error for a reader whose stream is gone: not found, or {@link #renewed} if a new stream replaces it. */
     public Problem deleted() {
-        return stream.isRenewed() || stream.hasBegunRenewal()
-                ? renewed(stream)
-                : ReadProblems.deleted(stream.name());
+        return stream.isRenewed() || stream.hasBegunRenewal() ? renewed(stream) : ReadProblems.deleted(stream.name());
     }
 
     /**
