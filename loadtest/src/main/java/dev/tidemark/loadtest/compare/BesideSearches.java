@@ -71,7 +71,7 @@ record BesideSearches(int port, Events flights, int seconds, MemoryPeaks memory)
             }
         });
         for (int i = 0; i < searches; i++) {
-            all.add(() -> search(done, outcome.matches));
+            all.add(() -> read(port, FilterRun.SEARCHED.parameter(), done, outcome.matches));
         }
         Throughput.onThreads(all, Meter.Step::run);
     }
@@ -90,16 +90,17 @@ record BesideSearches(int port, Events flights, int seconds, MemoryPeaks memory)
         }
     }
 
-    private void search(AtomicBoolean done, LongAdder matches) throws IOException {
+    /** Repeats a read until done, and counts the flights from the searched airport. */
+    static void read(int port, String query, AtomicBoolean done, LongAdder matches) throws IOException {
         StreamedRead read = new StreamedRead(port);
         Airport airport = FilterRun.SEARCHED;
         while (!done.get()) {
-            matches.add(read.until(done::get, FilterRun.read(airport.parameter()), airport.member(), 0)
+            matches.add(read.until(done::get, FilterRun.read(query), airport.member(), 0)
                     .count());
         }
     }
 
-    private static double p99Ms(Histogram latenciesNs) {
+    static double p99Ms(Histogram latenciesNs) {
         return latenciesNs.getValueAtPercentile(99) / 1e6;
     }
 

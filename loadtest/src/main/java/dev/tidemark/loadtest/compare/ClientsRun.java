@@ -22,6 +22,7 @@ import javax.tools.ToolProvider;
 /** Ordinary calls through our clients, beside those of an older build and those of Redis. Each client calls the server of its build. */
 final class ClientsRun {
     private static final List<String> LANGUAGES = List.of("java", "js", "python");
+    private static final int FIRST_SECONDS = 10;
     private static final Load APPEND = new Load("append", 1, "one", 1);
     private static final Load SEND = new Load("send", 1, "one", 1);
     private static final Load WORK = new Load("work", 16, "jobs", 1);
@@ -34,17 +35,29 @@ final class ClientsRun {
             new Row("java-callers", "Java, 64 threads, one producer", new Load("append", 64, "one", 1)),
             new Row("java-streams", "Java, 64 threads, 1,000 streams", new Load("append", 64, "many", 1_000)),
             new Row("java-send", "Java, one thread with `send`", SEND),
+            new Row(
+                    "java-first",
+                    "Java, 64 threads, 1,000 streams, first ten seconds",
+                    new Load("append", 64, "many", 1_000)),
             new Row("java-workers", "Java, 16 handlers of 50 ms", WORK),
             new Row("js-one", "JavaScript, one caller", APPEND),
             new Row("js-tail", "JavaScript, one caller, tail of 10", TAIL),
             new Row("js-worker", "JavaScript, one worker", TAKE),
             new Row("js-callers", "JavaScript, 200 callers, one stream", new Load("append", 200, "one", 1)),
             new Row("js-streams", "JavaScript, 200 callers, 1,000 streams", new Load("append", 200, "many", 1_000)),
+            new Row(
+                    "js-first",
+                    "JavaScript, 200 callers, 1,000 streams, first ten seconds",
+                    new Load("append", 200, "many", 1_000)),
             new Row("js-workers", "JavaScript, 16 handlers of 50 ms", WORK),
             new Row("python-one", "Python, one caller", APPEND),
             new Row("python-tail", "Python, one caller, tail of 10", TAIL),
             new Row("python-streams", "Python, 200 tasks, 1,000 streams", new Load("append", 200, "many", 1_000)),
             new Row("python-send", "Python, one thread with `send`", SEND),
+            new Row(
+                    "python-first",
+                    "Python, 200 tasks, 1,000 streams, first ten seconds",
+                    new Load("append", 200, "many", 1_000)),
             new Row("python-workers", "Python, 16 handlers of 50 ms", WORK));
 
     /** The words of {@code --rows}. */
@@ -57,7 +70,12 @@ final class ClientsRun {
         REDIS
     }
 
-    private record Row(String name, String title, Load load) {}
+    private record Row(String name, String title, Load load) {
+        /** Whether each turn starts a new program. */
+        boolean isFirst() {
+            return name.endsWith("-first");
+        }
+    }
 
     private record Caller(String title, Library library, Load load) {}
 
@@ -107,7 +125,8 @@ final class ClientsRun {
         List<String> wanted = options.rows();
         try {
             for (Row row : ROWS) {
-                if (row.name().startsWith(language) && (wanted.contains(language) || wanted.contains(row.name()))) {
+                if (row.name().startsWith(language)
+                        && ((wanted.contains(language) && !row.isFirst()) || wanted.contains(row.name()))) {
                     measure(language, row);
                 }
             }
@@ -134,7 +153,11 @@ final class ClientsRun {
         int rounds = row.load().equals(WORK) ? 1 : options.rounds();
         int seconds = options.times().seconds() * options.rounds() / rounds;
         InTurns<Caller, Figure> turns = InTurns.measure(
-                rounds, callers, caller -> program(language, caller.library()).run(caller.load(), seconds));
+                rounds,
+                callers,
+                caller -> row.isFirst()
+                        ? firstSeconds(language, caller)
+                        : program(language, caller.library()).run(caller.load(), seconds));
         for (Caller other : callers.subList(1, callers.size())) {
             String[] cells = {
                 row.title(),
@@ -147,6 +170,12 @@ final class ClientsRun {
             };
             table.row(cells);
             System.out.println(String.join(" | ", cells));
+        }
+    }
+
+    private Figure firstSeconds(String language, Caller caller) throws IOException {
+        try (ClientProgram program = new ClientProgram(command(language, caller.library()))) {
+            return program.run(caller.load(), FIRST_SECONDS);
         }
     }
 

@@ -59,7 +59,10 @@ public final class Compare {
                     && List.of("--old", "--jar", "--samples", "--build", "--java-home")
                             .contains(arguments[i - 1]);
             String word = file ? String.valueOf(Path.of(arguments[i]).getFileName()) : arguments[i];
-            if (file && List.of(arguments).contains("--crowd") && word.endsWith(".jar")) {
+            if (file
+                    && (List.of(arguments).contains("--crowd")
+                            || List.of(arguments).contains("--singles"))
+                    && word.endsWith(".jar")) {
                 word = arguments[i - 1].substring(2) + "/target/" + word; // that run needs the jar's checkout
             }
             command.append(' ').append(word.matches("[\\w.,:=+/-]+") ? word : "'" + word.replace("'", "'\\''") + "'");
@@ -81,6 +84,7 @@ public final class Compare {
                 }
             }
             case "crowd" -> finish("## A crowd of live pages\n\n" + head + "\n" + new CrowdRun(options).run());
+            case "singles" -> finish("## Single appends\n\n" + head + "\n" + new SinglesRun(options).run());
             case "start" -> finish(new StartRun(options).run("## Start and rest\n\n" + head));
             case "fresh" -> finish(new FreshRun(options).run("## A fresh server\n\n" + head));
             case "archive" -> finish(new ArchiveRun(options).run("## Archive\n\n" + head));

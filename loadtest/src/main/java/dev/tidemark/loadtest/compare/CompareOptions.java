@@ -1,6 +1,7 @@
 package dev.tidemark.loadtest.compare;
 
 import dev.tidemark.loadtest.Events;
+import dev.tidemark.loadtest.system.Launcher;
 import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ import java.util.stream.IntStream;
  * @param part what is run: {@code comparison}, or another of {@link ResultsFile#PARTS}
  * @param streams how many streams lie on disk when starts are measured
  * @param streamCounts numbers of streams that appends go to; at most 100,000
- * @param rows what {@code --clients} or {@code --quiet} measures
+ * @param rows what {@code --singles}, {@code --clients} or {@code --quiet} measures
  * @param busy what else {@code --streams} measures
  * @param fleet what {@code --fleet} measures
  * @param aged what {@code --aged} measures
@@ -193,6 +194,10 @@ record CompareOptions(
                 --hold 600           hold goes on until the load has run for so many seconds
                 --after 10           seconds of load after a restart
                 --java-home DIR      the servers' Java; --jvm reaches it through JDK_JAVA_OPTIONS
+              --singles              small appends beside Redis, a bare server and --old, each build from its own bin/tidemark
+                                     --rounds is 2, --seconds 2, --warm-up 5, --events 500000
+                --peers LIST         of tidemark,old,control,redis,bare
+                --rows LIST          of one,many,lone,batches,reads, in the order given
               --streams              without a number: many busy streams. Tidemark's turns take --jit 20 and --sustained 30 seconds; --rounds is 1
                 --shapes LIST        of table,many,groups,backlog; the backlog has --events 2000000
                 --stream-counts LIST the table's numbers of streams; default 1,100,1000,10000
@@ -225,6 +230,7 @@ record CompareOptions(
               --clients              ordinary calls in three languages, beside Redis's clients and the build of --old;
                                      --rounds is 2, --seconds 1, --jit 3
                 --rows java,js,python  languages, or rows such as java-send: one, callers, streams, tail, send, workers
+                                     java-first, js-first and python-first run only if named: a program's first ten seconds
               --quiet                quiet streams and small machines, also with --old; --rounds is 1, --payloads quakes
                 --rows LIST          of idle,live,open,kill,memory,small,overload,fleet,launcher,tails,follows; each writes a section
                                      idle, live: first tails of 3 and 20 times --streams 1000; their data stays in --build, under quiet/
@@ -283,6 +289,12 @@ record CompareOptions(
         }
         if (List.of(arguments).contains("--builds") || List.of(arguments).contains("--access")) {
             values.put("jit", "30"); // because those runs look for small differences
+        }
+        if (List.of(arguments).contains("--singles")) {
+            values.putAll(
+                    Map.of("rounds", "2", "seconds", "2", "warm-up", "5", "events", "500000", "payloads", "quakes"));
+            values.put("peers", String.join(",", SinglesRun.PEERS));
+            values.put("rows", String.join(",", SinglesRun.ROWS));
         }
         boolean crowd = List.of(arguments).contains("--crowd");
         if (crowd) {
@@ -357,7 +369,14 @@ record CompareOptions(
                 samples.isEmpty() ? build.resolve("samples") : Path.of(samples),
                 words(values, "payloads", Events.NAMES),
                 Job.parse(value(values, "jobs")),
-                words(values, "peers", part.equals("crowd") ? CrowdOptions.PEERS : PEERS),
+                words(
+                        values,
+                        "peers",
+                        switch (part) {
+                            case "crowd" -> CrowdOptions.PEERS;
+                            case "singles" -> SinglesRun.PEERS;
+                            default -> PEERS;
+                        }),
                 words(values, "fsync", FSYNCS),
                 jar,
                 old.isEmpty() ? jar : existing(old),
@@ -370,7 +389,14 @@ record CompareOptions(
                 part,
                 atLeastOne(values, "streams"),
                 numbers(values, "stream-counts", STREAMS_MAX),
-                words(values, "rows", part.equals("quiet") ? QuietRun.ROWS : ClientsRun.CHOICES),
+                words(
+                        values,
+                        "rows",
+                        switch (part) {
+                            case "quiet" -> QuietRun.ROWS;
+                            case "singles" -> SinglesRun.ROWS;
+                            default -> ClientsRun.CHOICES;
+                        }),
                 new Busy(
                         words(values, "shapes", StreamsRun.SHAPES),
                         numbers(values, "batches", Events.BATCH_MAX),
@@ -442,6 +468,16 @@ record CompareOptions(
     /** How Tidemark is started where {@code appendfsync} makes no difference: with the first that is wanted. */
     Tidemark.Start server() {
         return server(fsyncs.get(0), Map.of());
+    }
+
+    /** The launcher of a build, with its classes prepared. */
+    Launcher preparedLauncher(Path build) throws IOException, InterruptedException {
+        Launcher launcher = Launcher.of(
+                new Tidemark.Start(build, data, crowd.jvm(), serverArguments, server().environment()),
+                crowd.javaHome());
+        System.out.println(launcher.script() + " --prepare");
+        launcher.prepare();
+        return launcher;
     }
 
     /** How one build is started beside another one. */

@@ -7,7 +7,6 @@ import dev.tidemark.loadtest.system.Launcher;
 import dev.tidemark.loadtest.system.NchanServer;
 import dev.tidemark.loadtest.system.RedisServer;
 import dev.tidemark.loadtest.system.RoomServer;
-import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,16 +109,7 @@ final class CrowdRun {
     }
 
     private Peer build(String word, String title, Path jar) throws IOException, InterruptedException {
-        Launcher launcher = Launcher.of(
-                new Tidemark.Start(
-                        jar,
-                        options.data(),
-                        crowd.jvm(),
-                        options.serverArguments(),
-                        options.server().environment()),
-                crowd.javaHome());
-        System.out.println(title + ": " + launcher.script() + " --prepare");
-        launcher.prepare();
+        Launcher launcher = options.preparedLauncher(jar);
         return new Peer(word, title, RoomProtocol.TIDEMARK, launcher::launch);
     }
 

@@ -19,6 +19,7 @@ record ResultsFile(Path file) {
     /** Parts in the order in which new ones are put in. */
     static final List<String> PARTS = List.of(
             "crowd",
+            "singles",
             COMPARISON,
             "streams",
             "archive",

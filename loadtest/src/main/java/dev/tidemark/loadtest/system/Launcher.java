@@ -46,6 +46,11 @@ public record Launcher(Path script, Path javaHome, Tidemark.Start start) {
         return new Server(ServerProcess.newDirectory(start.parent(), "tidemark"));
     }
 
+    /** The same as {@link #launch()}, for a run without restarts. */
+    public Tidemark serve() throws IOException, InterruptedException {
+        return launch(ServerProcess.newDirectory(start.parent(), "tidemark"));
+    }
+
     private Tidemark launch(Path data) throws IOException, InterruptedException {
         return Tidemark.start(command(Jvm.logFlag(GC_LOG)), start, data);
     }
