@@ -5,6 +5,7 @@ import io
 import ipaddress
 import math
 import os
+import re
 import select
 import socket
 import time
@@ -23,6 +24,7 @@ from ._waits import aside
 
 CHUNK_BYTES = 64 << 10
 _FAILURES = (OSError, http.client.HTTPException)
+_USUAL_HEAD = re.compile(rb"HTTP/1\.1 (20[01]) \w*\r\n((?:[\w-]+: [!-~][ -~]*\r\n){1,50})\r\n")
 
 
 def _is_programs(error: BaseException) -> bool:
@@ -141,6 +143,7 @@ class _Line:
         self._peer = peer
         self._pid = os.getpid()
         self._http = http.client.HTTPConnection(endpoint.host, endpoint.port)
+        self._http.response_class = _Incoming
         self.used_s = 0.0
 
     def exchange(self, transport: DirectTransport, request: Request, prefix: str) -> http.client.HTTPResponse:
@@ -252,6 +255,26 @@ class _Outgoing:
 
     def close(self) -> None:
         """The response closes the connection."""
+
+
+class _Incoming(http.client.HTTPResponse):
+    """Splits the usual head by itself, because `http.client` gives each head to the slow parser for emails."""
+
+    def begin(self) -> None:
+        if head := _USUAL_HEAD.match(self.fp.peek()):
+            fields = [line.split(": ", 1) for line in head[2].decode().splitlines()]
+            first = {name.lower(): value for name, value in reversed(fields)}
+            length = first.get("content-length", "")
+            is_kept = first.get("connection", "keep-alive") == "keep-alive"
+            if is_kept and length.isdigit() and len(length) < 19 and "transfer-encoding" not in first:
+                self.fp.read(head.end())
+                self.status, self.length = int(head[1]), int(length)
+                self.chunked = self.will_close = False
+                self.headers = http.client.HTTPMessage()
+                for name, value in fields:
+                    self.headers.set_raw(name, value)
+                return
+        super().begin()
 
 
 class _Response:
