@@ -1,5 +1,7 @@
 package dev.tidemark.keeper;
 
+import java.util.ArrayDeque;
+import java.util.Queue;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
@@ -62,7 +64,15 @@ public final class Keeper {
      */
     private static final long RETIRE_PAUSE_NS = 100_000;
 
-    private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
+    /** A check of many stripes is spread over so many ticks, so that no append waits for all of it. */
+private static final int RETIRE_TICKS = 32;
+
+private static final int RETIRE_STRIPES_MIN = 128;
+
+/** The stripes that the running check for unused ones hasn't reached. */
+private final Queue<StripeOwner> unchecked = new ArrayDeque<>();
+
+private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
     /** Stripes that have a deadline, and so need ticks. */
     private final Set<StripeOwner> ticking = new LinkedHashSet<>();
 
@@ -311,9 +321,12 @@ public final class Keeper {
     private void retireUnused() {
         long nowNs = loop.clock.monotonicNs();
         long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_PAUSE_NS);
-        if (nowNs - retireCheckNs >= pauseNs) {
+        if (unchecked.isEmpty() && nowNs - retireCheckNs >= pauseNs) {
             retireCheckNs = nowNs;
-            stripes.values().forEach(StripeOwner::retireIfUnused);
-        }
+            unchecked.addAll(stripes.values()); }
+for (int left = Math.max(RETIRE_STRIPES_MIN, stripes.size() / RETIRE_TICKS); left > 0 && !unchecked.isEmpty(); left--) {
+StripeOwner next = unchecked.remove();
+if (next.equals(stripes.get(next.context.stripe))) { next.retireIfUnused(); }
+}
     }
 }

@@ -64,8 +64,9 @@ final class FoldSchedule {
         return foldsAtOnce.getAsBoolean();
     }
 
-    boolean isDue(LiveStream stream, FoldStatus status) {
-        StreamSnapshot memory = stream.snapshot();
+    boolean isDue(LiveStream stream, FoldStatus status) { return isDue(stream, stream.snapshot(), status); }
+
+boolean isDue(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
         if (!memory.isOpen() || stream.isDeleted()) {
             return false;
         }
@@ -94,8 +95,7 @@ final class FoldSchedule {
     }
 
     /** Time in the id of the oldest sealed event that isn't folded, Unix milliseconds; {@link Long#MAX_VALUE} if there is none. */
-    long oldestSealedMs(LiveStream stream, FoldStatus status) {
-        StreamSnapshot memory = stream.snapshot();
+    long oldestSealedMs(StreamSnapshot memory, FoldStatus status) {
         return memory.isOpen() ? memory.oldestSealedMsAfter(status.watermark()) : Long.MAX_VALUE;
     }
 

@@ -190,12 +190,12 @@ final class RetentionRound {
         // A closed stream has a time only because the live log has events of it that are due then.
         // An append opens only its own stripe, and the fold opens the others.
         boolean closedAndDue = !open && (timeHasCome || memory.tail().isAfter(Position.ZERO));
-        long leftMs = leftMs(watch, status);
-        if (closedAndDue || leftMs <= 0 || schedule.isDue(stream, status)) {
+        long leftMs = leftMs(watch, memory, status);
+        if (closedAndDue || leftMs <= 0 || schedule.isDue(stream, memory, status)) {
             watch.isAsked = true;
             watch.askedNs = clock.monotonicNs();
             asked.add(watch);
-            long lastOrdinal = stream.snapshot().lastOrdinal();
+            long lastOrdinal = memory.lastOrdinal();
             watch.isUrgent = open && schedule.foldsAtOnce();
             Future<?> fold = watch.isUrgent ? folds.foldAll(stream) : folds.fold(stream);
             fold.onComplete(ended -> {
@@ -234,8 +234,8 @@ final class RetentionRound {
      * Monotonic milliseconds until the stream's oldest sealed event must be folded, whatever the wall clock says; {@link Long#MAX_VALUE} if
      * there is none.
      */
-    private long leftMs(Watch watch, FoldStatus status) {
-        see(watch, schedule.oldestSealedMs(watch.stream, status));
+    private long leftMs(Watch watch, StreamSnapshot memory, FoldStatus status) {
+        see(watch, schedule.oldestSealedMs(memory, status));
         return watch.oldestMs == Long.MAX_VALUE
                 ? Long.MAX_VALUE
                 : schedule.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;

@@ -1,5 +1,6 @@
 package dev.tidemark.http.follow;
 
+import java.util.concurrent.ThreadLocalRandom;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.tidemark.edge.BackPressure;
@@ -92,6 +93,8 @@ final class WebSocketOutput implements ConnectionOutput {
         var pipeline = channel.pipeline();
         backPressure = pipeline.get(BackPressure.class);
         pulse = TcpLiveness.of(backPressure, timeouts.pingMs(), timeouts.pongMs(), pingedNs);
+// A crowd connects at once after a restart. Its pings must not stay together.
+pingedNs -= ThreadLocalRandom.current().nextLong(timeouts.pingMs() * 600_000);
         decoder = new FrameDecoder(compression, backPressure);
         socket.pongHandler(pong -> decoder.hasPong = true);
         pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", decoder);
@@ -155,11 +158,11 @@ final class WebSocketOutput implements ConnectionOutput {
     }
 
     @Override
-    public void message(String type, JsonOut message, @Nullable Cursor cursor) {
-        ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
+    public void message(String type, JsonOut message, @Nullable Cursor cursor) { write(offersPing ? withPing(frameOf(message)) : frameOf(message)); }
+
+private static ByteBuf frameOf(JsonOut message) { ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
         WebSocketFrames.writeTextHead(frame, message.length());
-        frame.writeBytes(message.array(), 0, message.length());
-        write(offersPing ? withPing(frame) : frame);
+        return frame.writeBytes(message.array(), 0, message.length());
     }
 
     /** Writes whole frames, and releases them. */
@@ -195,7 +198,9 @@ final class WebSocketOutput implements ConnectionOutput {
 
     @Override
     public void fail(ProblemJson problem, @Nullable Cursor cursor) {
-        message("error", problem.message(cursor), null);
+        if (!closing) {
+// The close frame flushes both.
+var unused = channel.write(frameOf(problem.message(cursor))); }
         close(problem.closeCode(), problem.detail());
     }
 
