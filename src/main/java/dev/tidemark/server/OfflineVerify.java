@@ -42,10 +42,13 @@ public final class OfflineVerify implements AutoCloseable {
     private OfflineVerify(DataDirectory.Reading data, StreamRecords.Listing listing) throws IOException {
         this.data = data;
         this.listing = listing;
-        List<StreamRecord> own = listing.streams().stream()
+        queue = hasPieces() ? StoppedQueue.read(data.archive(), ownRecords()) : StoppedQueue.NONE;
+    }
+
+    private List<StreamRecord> ownRecords() {
+        return listing.streams().stream()
                 .filter(record -> record.id().name().isShared())
                 .toList();
-        queue = hasPieces() ? StoppedQueue.read(data.archive(), own) : StoppedQueue.NONE;
     }
 
     /**
@@ -110,8 +113,11 @@ public final class OfflineVerify implements AutoCloseable {
     /** Findings for the streams with acknowledged events of which the archive has no trace, not even the name. */
     public List<Finding> vanishedStreams() {
         try {
+            // A queue before format 8 has streams too, which no other check needs.
+            StoppedQueue rows =
+                    hasPieces() || ownRecords().isEmpty() ? queue : StoppedQueue.read(data.archive(), ownRecords());
             List<Generation> present = new ArrayList<>();
-            Stream.concat(queue.streams().stream(), queue.deleted().stream())
+            Stream.concat(rows.streams().stream(), rows.deleted().stream())
                     .forEach(stream -> present.add(stream.generation()));
             Stream.concat(listing.streams().stream(), listing.unfinished().stream())
                     .forEach(record -> present.add(record.id().generation()));

@@ -101,7 +101,7 @@ public record Command(int exit, byte[] out, String err) {
     /** This, if it ended well. */
     public Command succeeded() {
         if (exit != 0) {
-            throw new IllegalStateException("exit " + exit + ": " + err);
+            throw new IllegalStateException("exit " + exit + ": " + err + new String(out, StandardCharsets.UTF_8));
         }
         return this;
     }
