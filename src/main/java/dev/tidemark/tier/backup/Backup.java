@@ -460,6 +460,26 @@ public final class Backup {
         InputStream after(Position position) throws IOException;
     }
 
+    /** Retries once, as for new segments: retention may have removed the segment while it was being sent. */
+    private static ReceivedSegment fetchTwice(Fetch fetch, Position after) throws IOException {
+        try {
+            return fetchOnce(fetch, after);
+        } catch (IOException | BackupSource.Unreachable first) {
+            return fetchOnce(fetch, after);
+        }
+    }
+
+    private static ReceivedSegment fetchOnce(Fetch fetch, Position after) throws IOException {
+        ReceivedSegment received = new ReceivedSegment();
+        try (InputStream response = fetch.after(after)) {
+            received.receive(response);
+            return received;
+        } catch (IOException | RuntimeException e) {
+            received.close();
+            throw e;
+        }
+    }
+
     /** Finds the segments of a stream that were cut short. Call this before {@link #through}. */
     void check(StreamId stream) throws IOException {
         known(StreamObjects.of(stream)).checkSizes(store);
@@ -479,10 +499,7 @@ public final class Backup {
         for (StreamObjects.Range lacking : known.lacking()) {
             boolean hasGained = false;
             for (at = Position.max(at, lacking.after()); at.isBefore(lacking.through()); ) {
-                try (ReceivedSegment received = new ReceivedSegment()) {
-                    try (InputStream response = fetch.after(at)) {
-                        received.receive(response);
-                    }
+                try (ReceivedSegment received = fetchTwice(fetch, at)) {
                     if (!received.through.isAfter(at)) {
                         break;
                     }
