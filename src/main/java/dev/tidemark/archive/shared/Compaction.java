@@ -41,11 +41,6 @@ final class Compaction {
     /** Limit for the excerpts that one step loads. */
     static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
 
-    // A compaction that isn't urgent divides its streams into this many steps of at least this size, and pauses between
-    // them. The steps are few, because each may decompress the same blocks again.
-    private static final int PACED_STEPS = 8;
-    static final int PACED_ROWS_MIN = 512;
-
     private enum State {
         /** Finds the streams that have entries in the files to be removed next. */
         CHOOSING,
@@ -81,11 +76,6 @@ final class Compaction {
      */
     private final List<Path> aside;
 
-    private final boolean isUrgent;
-
-    /** True if the next step should wait, so that appends get the processor and the disk. */
-    boolean wantsPause;
-
     private State state = State.CHOOSING;
     /**
      * True if the last pass has removed all of its files. Still false at the end if a file had to stay; the upkeep then
@@ -111,8 +101,7 @@ final class Compaction {
     long rewrittenThrough;
 
     /** Begins a new file of the queue. The caller holds the writer's lock, {@link SharedWriter#writing}. */
-    Compaction(SharedQueue queue, boolean isUrgent) {
-        this.isUrgent = isUrgent;
+    Compaction(SharedQueue queue) {
         this.queue = queue;
         log = queue.log();
         aside = log.aside();
@@ -137,7 +126,6 @@ final class Compaction {
      * @return false if there is nothing to do now
      */
     boolean step(long copiedToTier, boolean isRoomShort) {
-        wantsPause = false;
         switch (state) {
             case CHOOSING -> choose(isRoomShort ? oldestFileEnd() : cut);
             case COPYING -> {
@@ -146,7 +134,7 @@ final class Compaction {
                 if (isRoomShort && passEnd > oldestFileEnd()) {
                     choose(oldestFileEnd());
                 }
-                copy(isUrgent || isRoomShort ? STEP_ROWS : pacedRows());
+                copy();
             }
             case WAITING -> {
                 // Keep the old files until the new entries are in the index, from which a start reads, and in the tier.
@@ -163,10 +151,6 @@ final class Compaction {
             case DONE -> {}
         }
         return state != State.DONE;
-    }
-
-    private int pacedRows() {
-        return Math.min(STEP_ROWS, Math.max(PACED_ROWS_MIN, chosen.size() / PACED_STEPS + 1));
     }
 
     private void removeAside() {
@@ -211,10 +195,10 @@ final class Compaction {
     }
 
     /** Writes the next chosen streams again, as many as one step allows. Ends the COPYING state after the last. */
-    private void copy(int rowsMax) {
+    private void copy() {
         Map<Row, RecentPart> some = new LinkedHashMap<>();
         int next = copied;
-        for (long bytes = 0; next < chosen.size() && some.size() < rowsMax && bytes < STEP_BYTES; next++) {
+        for (long bytes = 0; next < chosen.size() && some.size() < STEP_ROWS && bytes < STEP_BYTES; next++) {
             Row row = chosen.get(next).row;
             RowState now = row.state();
             // Skip a stream that no longer needs the old files, because it was rewritten or removed since choose().
@@ -226,7 +210,6 @@ final class Compaction {
                 bytes += recent.summary().parts().bytes() * (recent.pieces().length == 0 ? 8L : 1L);
             }
         }
-        wantsPause = rowsMax < STEP_ROWS && some.size() == rowsMax;
         // Read the entries of all these streams at once, in ascending order, so that neighbours share a read.
         Map<Long, byte[]> excerpts = log.excerpts(some.values().stream()
                 .flatMapToLong(recent -> Arrays.stream(recent.entries()))

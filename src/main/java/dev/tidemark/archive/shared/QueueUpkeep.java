@@ -180,9 +180,6 @@ public final class QueueUpkeep {
             return compaction != null || beginCompaction(spareBytes);
         });
         boolean goesOn = isDue && compact(queueCopied.ms(), spareBytes);
-        if (compaction != null && compaction.wantsPause) {
-            return false;
-        }
         // Also continue at once while the index lags by many entries.
         return goesOn || queue.log().indexed() < queue.log().end() - 1_000;
     }
@@ -234,7 +231,7 @@ public final class QueueUpkeep {
         if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
             return false;
         }
-        compaction = new Compaction(queue, erases || makesRoom || needsCompaction);
+        compaction = new Compaction(queue);
         pace.began(wallMs.getAsLong(), rows.liveBytes);
         compactions++;
         needsCompaction = false;

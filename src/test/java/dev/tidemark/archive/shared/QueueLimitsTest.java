@@ -89,19 +89,6 @@ class QueueLimitsTest {
     // ---- many streams
 
     @Test
-    void aCompactionForSpacePausesBetweenItsSteps() {
-        begin(Compaction.PACED_ROWS_MIN + 3, MIB, MIB);
-        IntStream.range(0, 3).forEach(round -> scene.foldAll(1_000));
-        scene.queue.upkeep().completeIndex();
-        assertTrue(scene.tend(ROOMY), "the streams are chosen");
-        assertFalse(scene.tend(ROOMY), "a pause follows the first step");
-        assertEquals(3, scene.queue.rows.withPieces);
-        scene.foldAll(5);
-        assertTrue(compacts(ROOMY));
-        checkAfterRestart();
-    }
-
-    @Test
     void movesPauseUnlessAStreamIsFarAboveItsSize() {
         List<Device> devices = begin(2, 20_000, MIB);
         Moves moves = scene.queue.moves();
