@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
+import java.util.jar.JarFile;
 
 /** The CPU time of a start after a kill, and of the first write to the stored streams. It includes the JIT compilers. */
 record ColdStarts(CompareOptions options) {
@@ -25,16 +26,19 @@ record ColdStarts(CompareOptions options) {
 
     /** @param builds the last one is the base of the ratios */
     String run(Map<String, Tidemark.Start> builds) throws IOException, InterruptedException {
-        Path classes =
-                Files.createTempDirectory(options.server().parent(), "classes").resolve("server-classes");
-        Map<String, Tidemark.Start> sides = new LinkedHashMap<>(builds);
-        sides.put(Side.TIDEMARK.title(), withPreparedClasses(options.server(), classes));
+        Path folder = Files.createTempDirectory(options.server().parent(), "classes");
+        Map<String, Tidemark.Start> sides = new LinkedHashMap<>();
+        for (Map.Entry<String, Tidemark.Start> build : builds.entrySet()) {
+            sides.put(build.getKey(), withPreparedClasses(build.getValue(), folder.resolve("" + sides.size())));
+        }
         String base = List.copyOf(sides.keySet()).get(sides.size() - 1);
         InTurns<String, Seconds> turns = InTurns.measure(
                 options.rounds(), sides.keySet(), side -> turn(side, Objects.requireNonNull(sides.get(side))));
-        Files.delete(classes);
-        Files.delete(classes.resolveSibling("server-classes.lock"));
-        Files.delete(classes.getParent());
+        for (int side = 0; side < sides.size(); side++) {
+            Files.deleteIfExists(folder.resolve("" + side));
+            Files.deleteIfExists(folder.resolve(side + ".lock"));
+        }
+        Files.delete(folder);
 
         Table table =
                 new Table("side", "until ready, s", "first write, s", LATER_WRITES + " later writes, s", "refusals");
@@ -60,6 +64,11 @@ record ColdStarts(CompareOptions options) {
     /** Adds the archive of classes that {@code bin/tidemark} uses from the second start on. */
     private static Tidemark.Start withPreparedClasses(Tidemark.Start start, Path classes)
             throws IOException, InterruptedException {
+        try (JarFile jar = new JarFile(start.jar().toFile())) {
+            if (jar.getEntry("dev/tidemark/cli/PrepareClasses.class") == null) {
+                return start;
+            }
+        }
         String unused = Programs.output(List.of(
                 Tidemark.javaExecutable(),
                 "-cp",
