@@ -111,7 +111,12 @@ final class AppendRoute {
     }
 
     private static JsonOut json(AppendResult result, boolean withIds) {
-        return write(result, withIds, new JsonOut(160 + result.stream().value().length() + (withIds ? result.ids().size() * (EventId.LENGTH + 3) : 0)));
+        return write(
+                result,
+                withIds,
+                new JsonOut(160
+                        + result.stream().value().length()
+                        + (withIds ? result.ids().size() * (EventId.LENGTH + 3) : 0)));
     }
 
     /** Adds the response to an append to {@code json}. */

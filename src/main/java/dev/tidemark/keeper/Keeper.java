@@ -1,7 +1,5 @@
 package dev.tidemark.keeper;
 
-import java.util.ArrayDeque;
-import java.util.Queue;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
@@ -15,11 +13,13 @@ import dev.tidemark.keeper.stripe.StripeOwner;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -65,14 +65,14 @@ public final class Keeper {
     private static final long RETIRE_PAUSE_NS = 100_000;
 
     /** A check of many stripes is spread over so many ticks, so that no append waits for all of it. */
-private static final int RETIRE_TICKS = 32;
+    private static final int RETIRE_TICKS = 32;
 
-private static final int RETIRE_STRIPES_MIN = 128;
+    private static final int RETIRE_STRIPES_MIN = 128;
 
-/** The stripes that the running check for unused ones hasn't reached. */
-private final Queue<StripeOwner> unchecked = new ArrayDeque<>();
+    /** The stripes that the running check for unused ones hasn't reached. */
+    private final Queue<StripeOwner> unchecked = new ArrayDeque<>();
 
-private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
+    private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
     /** Stripes that have a deadline, and so need ticks. */
     private final Set<StripeOwner> ticking = new LinkedHashSet<>();
 
@@ -323,10 +323,15 @@ private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
         long pauseNs = Math.max(loop.limits.idleMs() * 1_000_000 / RETIRE_CHECKS, stripes.size() * RETIRE_PAUSE_NS);
         if (unchecked.isEmpty() && nowNs - retireCheckNs >= pauseNs) {
             retireCheckNs = nowNs;
-            unchecked.addAll(stripes.values()); }
-for (int left = Math.max(RETIRE_STRIPES_MIN, stripes.size() / RETIRE_TICKS); left > 0 && !unchecked.isEmpty(); left--) {
-StripeOwner next = unchecked.remove();
-if (next.equals(stripes.get(next.context.stripe))) { next.retireIfUnused(); }
-}
+            unchecked.addAll(stripes.values());
+        }
+        for (int left = Math.max(RETIRE_STRIPES_MIN, stripes.size() / RETIRE_TICKS);
+                left > 0 && !unchecked.isEmpty();
+                left--) {
+            StripeOwner next = unchecked.remove();
+            if (next.equals(stripes.get(next.context.stripe))) {
+                next.retireIfUnused();
+            }
+        }
     }
 }

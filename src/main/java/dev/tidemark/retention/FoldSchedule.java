@@ -64,9 +64,11 @@ final class FoldSchedule {
         return foldsAtOnce.getAsBoolean();
     }
 
-    boolean isDue(LiveStream stream, FoldStatus status) { return isDue(stream, stream.snapshot(), status); }
+    boolean isDue(LiveStream stream, FoldStatus status) {
+        return isDue(stream, stream.snapshot(), status);
+    }
 
-boolean isDue(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
+    boolean isDue(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
         if (!memory.isOpen() || stream.isDeleted()) {
             return false;
         }

@@ -1,6 +1,5 @@
 package dev.tidemark.http.follow;
 
-import java.util.concurrent.ThreadLocalRandom;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.tidemark.edge.BackPressure;
@@ -28,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,8 +93,8 @@ final class WebSocketOutput implements ConnectionOutput {
         var pipeline = channel.pipeline();
         backPressure = pipeline.get(BackPressure.class);
         pulse = TcpLiveness.of(backPressure, timeouts.pingMs(), timeouts.pongMs(), pingedNs);
-// A crowd connects at once after a restart. Its pings must not stay together.
-pingedNs -= ThreadLocalRandom.current().nextLong(timeouts.pingMs() * 600_000);
+        // A crowd connects at once after a restart. Its pings must not stay together.
+        pingedNs -= ThreadLocalRandom.current().nextLong(timeouts.pingMs() * 600_000);
         decoder = new FrameDecoder(compression, backPressure);
         socket.pongHandler(pong -> decoder.hasPong = true);
         pipeline.replace(WebSocketFrameDecoder.class, "wsdecoder", decoder);
@@ -158,9 +158,12 @@ pingedNs -= ThreadLocalRandom.current().nextLong(timeouts.pingMs() * 600_000);
     }
 
     @Override
-    public void message(String type, JsonOut message, @Nullable Cursor cursor) { write(offersPing ? withPing(frameOf(message)) : frameOf(message)); }
+    public void message(String type, JsonOut message, @Nullable Cursor cursor) {
+        write(offersPing ? withPing(frameOf(message)) : frameOf(message));
+    }
 
-private static ByteBuf frameOf(JsonOut message) { ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
+    private static ByteBuf frameOf(JsonOut message) {
+        ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
         WebSocketFrames.writeTextHead(frame, message.length());
         return frame.writeBytes(message.array(), 0, message.length());
     }
@@ -199,8 +202,9 @@ private static ByteBuf frameOf(JsonOut message) { ByteBuf frame = Unpooled.buffe
     @Override
     public void fail(ProblemJson problem, @Nullable Cursor cursor) {
         if (!closing) {
-// The close frame flushes both.
-var unused = channel.write(frameOf(problem.message(cursor))); }
+            // The close frame flushes both.
+            var unused = channel.write(frameOf(problem.message(cursor)));
+        }
         close(problem.closeCode(), problem.detail());
     }
 
