@@ -289,10 +289,10 @@ public record StreamRecord(
             return Math.max(StoredFormat.SHARED_QUEUE, eventsFormat);
         }
         if (id.name().isOfCheckpoints()) {
-            return StoredFormat.COLLECTIONS;
+            return Math.max(StoredFormat.COLLECTIONS, eventsFormat);
         }
         if (!erasure.isEmpty()) {
-            return StoredFormat.ERASURES;
+            return Math.max(StoredFormat.ERASURES, eventsFormat);
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;
         return settings.keySet().stream().mapToInt(StoredFormat::of).reduce(Math.max(least, eventsFormat), Math::max);

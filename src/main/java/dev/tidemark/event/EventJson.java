@@ -14,8 +14,8 @@ import java.util.Base64;
  * The JSON object of an event, as every response has it, written once when the event enters a {@link Chunk}:
  *
  * <pre>
- *  {"id":"EVT…","cursor":"…","at":1764440000123,"time":…,"content_type":"…","late":true,"data":…}
- *  |<-------------- HEAD_BYTES ------------->|<--------- where the event has them -------->|
+ *  {"id":"EVT…","cursor":"…","at":1764440000123,"time":…,"content_type":"…","headers":{…},"late":true,"data":…}
+ *  |<-------------- HEAD_BYTES ------------->|<---------------- where the event has them --------------->|
  * </pre>
  *
  * In managed streams, the head has the same length in every event, so that a reader can put {@code "provisional":true} after it. In adopted streams, the id is
@@ -27,6 +27,7 @@ public final class EventJson {
     private static final byte[] BEFORE_AT = ascii("\",\"at\":");
     private static final byte[] BEFORE_TIME = ascii(",\"time\":");
     private static final byte[] BEFORE_TYPE = ascii(",\"content_type\":");
+    private static final byte[] BEFORE_HEADERS = ascii(",\"headers\":");
     private static final byte[] FINISH = ascii(",\"finish\":true");
     private static final byte[] ERASED = ascii(",\"erased\":true");
     private static final byte[] LATE = ascii(",\"late\":true");
@@ -51,7 +52,7 @@ public final class EventJson {
 
     /** An upper bound of the bytes that the writers below need, the payload of a JSON type included. */
     public static int bytesMax(String type, byte[] source, int from, int length) {
-        int fixed = FIXED_BYTES_MAX + 6 * type.length();
+        int fixed = FIXED_BYTES_MAX + 6 * type.length() - 5 * Headers.bytes(type);
         if (ContentType.isJson(type)) {
             return fixed + length;
         }
@@ -90,7 +91,11 @@ public final class EventJson {
         }
         if (!type.equals(ContentType.JSON)) {
             String shown = ReservedType.shown(type);
-            at = putString(ascii(shown), 0, shown.length(), target, put(BEFORE_TYPE, target, at));
+            if (!shown.equals(ContentType.JSON)) {
+                at = putString(ascii(shown), 0, shown.length(), target, put(BEFORE_TYPE, target, at));
+            }
+            String headers = Headers.json(type);
+            at = headers == null ? at : put(ascii(headers), target, put(BEFORE_HEADERS, target, at));
             at = Finish.is(type) ? put(FINISH, target, at) : at;
             at = ReservedType.isErased(type) ? put(ERASED, target, at) : at;
         }

@@ -13,6 +13,12 @@ public record Limits(int eventBytesMax, int bodyBytesMax, int batchEventsMax, in
     public static final int STREAM_NAME_BYTES_MAX = 200;
     public static final int CONTENT_TYPE_BYTES_MAX = 200;
     public static final int JSON_DEPTH_MAX = 500;
+
+    /** Most {@link Headers} of one event. */
+    public static final int HEADERS_MAX = 32;
+
+    /** Most bytes of one event's headers, in their stored form. */
+    public static final int HEADERS_BYTES_MAX = 4_096;
     /** Greatest slice of the fold. */
     public static final int SLICE_EVENTS_MAX = 10_000;
 

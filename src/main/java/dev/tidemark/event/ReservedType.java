@@ -33,8 +33,8 @@ public final class ReservedType {
         return type.length() == NOTICE.length() && type.equals(NOTICE);
     }
 
-    /** A stored type as users see it. */
+    /** A stored type as users see it: without a mark or {@link Headers}. */
     public static String shown(String type) {
-        return is(type) ? ContentType.base(type) : type;
+        return is(type) ? ContentType.base(type) : Headers.strip(type);
     }
 }

@@ -67,6 +67,9 @@ public final class StoredFormat {
     /** The format that brought groups with {@code paused}. */
     public static final int PAUSED_GROUPS = 11;
 
+    /** The format that brought events with headers, and groups that use them. */
+    public static final int HEADERS = 12;
+
     /** The newest format that only streams can begin. A data directory's newer one says nothing about its streams. */
     public static final int STREAMS = 10;
 
@@ -74,7 +77,7 @@ public final class StoredFormat {
 
     /** The newest format that this version reads. Raise this with each new format above. */
     public static int newest() {
-        return TERMS;
+        return HEADERS;
     }
 
     /** The oldest format whose servers know a setting. */

@@ -3,6 +3,7 @@ package dev.tidemark.keeper;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.StoredFormat;
@@ -379,11 +380,14 @@ public final class Lifetimes {
     @Nullable
     Future<Void> prepare(KeeperStream stream, List<NewEvent> events) {
         usesDuringJump.written(stream);
-        // An import may bring blanks or notices, which older versions can't read. So the record must name the newer
+        // Older versions can't read headers, or an import's blanks and notices. So the record must name the newer
         // stored format before the first such event.
-        if (ReservedType.areImported(events) && stream.entry.record().storedFormat() < StoredFormat.ERASURES) {
+        int format = Headers.areIn(events)
+                ? StoredFormat.HEADERS
+                : ReservedType.areImported(events) ? StoredFormat.ERASURES : 0;
+        if (format > 0 && stream.entry.record().storedFormat() < format) {
             return streams.catalog
-                    .revise(stream.entry, record -> record.withEventsFormat(StoredFormat.ERASURES))
+                    .revise(stream.entry, record -> record.withEventsFormat(format))
                     .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
         }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {

@@ -2,6 +2,7 @@ package dev.tidemark.event.json;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Problem;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *  {"data": any JSON | "text": "…" | "base64": "…",    exactly one; data is kept as sent, byte for byte
  *   "time": a string or a number, see {@link TimeText},   optional
  *   "content_type": "…",                                optional; by default application/json, text/plain, application/octet-stream
+ *   "headers": {"name": "value"},                       optional; see {@link Headers}
  *   "id": "EVT…"}                                       optional
  *
  *  {"finish": "reason"}                                the {@link Finish} of the stream; with time and id at most
@@ -46,6 +48,7 @@ public final class EnvelopeReader {
         BASE64,
         TIME,
         CONTENT_TYPE,
+        HEADERS,
         ID,
         FINISH,
         REDIS_ID,
@@ -124,7 +127,7 @@ public final class EnvelopeReader {
      *
      * @param line number of the envelope's line in the request's body
      * @throws MalformedBody if the text isn't an envelope
-     * @throws Problem {@link Problem.Kind#TIME_REFUSED} if the time is outside what can be claimed
+     * @throws Problem {@link Problem.Kind#TIME_REFUSED} if the time is outside what can be claimed; too large, if the headers are
      */
     public NewEvent read(int from, int to, int line) {
         values.clear();
@@ -155,7 +158,20 @@ public final class EnvelopeReader {
         String type = type(key);
         byte[] sent = payload(key, payload, type);
         boolean isExported = key == Key.DATA && values.containsKey(Key.ID);
-        return new NewEvent(sent, isExported ? ImportedType.of(type, sent) : type, time(), id(), line, false);
+        return new NewEvent(
+                sent, withHeaders(isExported ? ImportedType.of(type, sent) : type), time(), id(), line, false);
+    }
+
+    private String withHeaders(String type) {
+        Span span = values.get(Key.HEADERS);
+        if (span == null) {
+            return type;
+        }
+        try {
+            return Headers.join(type, Headers.read(bytes, span.from, span.to));
+        } catch (Problem e) {
+            throw e.kind() == Problem.Kind.TOO_LARGE ? e : new MalformedBody(span.from, e.detail());
+        }
     }
 
     private void checkForMany(int start) {
@@ -183,14 +199,19 @@ public final class EnvelopeReader {
     }
 
     private NewEvent finish(Span reason, int line) {
-        if (!Set.of(Key.FINISH, Key.ID, Key.TIME, Key.STREAM).containsAll(values.keySet())) {
+        if (!Set.of(Key.FINISH, Key.ID, Key.TIME, Key.STREAM, Key.HEADERS).containsAll(values.keySet())) {
             throw new MalformedBody(
                     reason.from,
                     "beside finish, an envelope may only have " + (namesStreams ? "stream" : "id") + " and time");
         }
         try {
             return new NewEvent(
-                    Finish.payload(string(Key.FINISH, reason)), Finish.STORED_TYPE, time(), id(), line, false);
+                    Finish.payload(string(Key.FINISH, reason)),
+                    withHeaders(Finish.STORED_TYPE),
+                    time(),
+                    id(),
+                    line,
+                    false);
         } catch (Problem e) {
             throw e.kind() == Problem.Kind.TIME_REFUSED ? e : new MalformedBody(reason.from, e.detail());
         }
@@ -225,7 +246,7 @@ public final class EnvelopeReader {
                     unknownAt,
                     "unknown keys in the envelope: " + Problem.quote(unknown)
                             + "; allowed are data, text, base64, time, content_type, "
-                            + (namesStreams ? "stream" : "id") + ", finish"
+                            + (namesStreams ? "stream" : "id") + ", finish, headers"
                             + (isOfRead
                                     ? "; this is an event as 'tidemark read' prints it, and 'tidemark export' prints envelopes"
                                     : ""));

@@ -6,6 +6,7 @@ import dev.tidemark.event.BodyHash;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Producer;
 import dev.tidemark.event.RequestIds;
 import dev.tidemark.event.RequestMark;
@@ -288,7 +289,8 @@ public final class EntryDecoder {
 
     private static boolean isNormalized(String type) {
         try {
-            return ReservedType.is(type) || ContentType.normalize(type).equals(type);
+            String plain = Headers.strip(type);
+            return ReservedType.is(type) || (ContentType.normalize(plain).equals(plain) && Headers.areWellFormed(type));
         } catch (Problem notAType) {
             return false;
         }
