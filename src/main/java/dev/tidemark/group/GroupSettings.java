@@ -72,8 +72,22 @@ public record GroupSettings(
         }
     }
 
+    /** The name of a setting that uses {@code header()}; null if none does. */
+    public @Nullable String settingWithHeader() {
+        if (filter != null && Filter.parse(filter).usesHeaders()) {
+            return "filter";
+        }
+        if (orderKey != null && KeyPath.parse(orderKey).isHeader()) {
+            return KeyPath.SETTING;
+        }
+        return dueAt != null && KeyPath.parse(dueAt).isHeader() ? "due_at" : null;
+    }
+
     /** The oldest {@link StoredFormat} whose servers understand a journal with these settings. */
     public int storedFormat() {
+        if (settingWithHeader() != null) {
+            return StoredFormat.HEADERS;
+        }
         if (paused) {
             return StoredFormat.PAUSED_GROUPS;
         }
@@ -212,7 +226,7 @@ public record GroupSettings(
         try {
             return orderKey(written);
         } catch (Problem noPath) {
-            throw wrong("due_at", String.valueOf(written), "a path such as @.send_at, or null")
+            throw wrong("due_at", String.valueOf(written), "a path such as @.send_at or header(\"due\"), or null")
                     .causedBy(noPath);
         }
     }

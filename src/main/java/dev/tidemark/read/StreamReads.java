@@ -603,6 +603,9 @@ public final class StreamReads implements Reads, Audits.Port {
 
     /** Returns a source whose reads of the archive may leave out events that don't match the filter. */
     private StreamSource filteredSource(LiveStream stream, Filter filter) {
+        if (filter.usesHeaders() && stream.settings().isCollection()) {
+            throw Filter.headersOfCollection("filter");
+        }
         StreamSource source = source(stream, ports.searchWorkers());
         source.thinBy(filter);
         return source;

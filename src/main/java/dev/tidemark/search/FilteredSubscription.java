@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadProblems;
+import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
@@ -49,12 +50,37 @@ final class FilteredSubscription implements Subscription, Subscriber {
     }
 
     void start(SubscribeRequest request, long bytesMax) {
+        if (request.tail() <= 0 && search.filter().usesHeaders()) {
+            followUnlessRefused(request);
+            return;
+        }
         if (request.tail() <= 0) {
             follow(request);
             return;
         }
         search.tail(request.tail(), request.view(), bytesMax)
                 .onComplete(found -> search.client().later(() -> found(request, found)));
+    }
+
+    /**
+     * Starts a read first, without fetching a page. A collection's owner refuses {@code header()}, but sees only the filters of
+     * reads. The subscription handles all other failures itself.
+     */
+    private void followUnlessRefused(SubscribeRequest request) {
+        ReadRequest trial = new ReadRequest(null, null, null, null, 1, true, request.view(), true);
+        search.reads()
+                .asStored()
+                .scan(search.name(), trial.thinnedBy(search.filter()))
+                .onComplete(tried -> search.client().later(() -> {
+                    if (closed) {
+                        return;
+                    }
+                    if (tried.cause() instanceof Problem problem && problem.kind() == Problem.Kind.BAD_REQUEST) {
+                        closed(problem, NOWHERE);
+                    } else {
+                        follow(request);
+                    }
+                }));
     }
 
     private void found(SubscribeRequest request, AsyncResult<FoundTail> found) {

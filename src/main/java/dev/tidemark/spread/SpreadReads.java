@@ -1,6 +1,7 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.Event;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
@@ -68,7 +69,16 @@ public final class SpreadReads implements Reads, FoldRequests {
         return map.either(
                 name,
                 () -> whole.scan(name, request),
-                stream -> SpreadRange.start(stream, request, () -> request.bounds(stream.spread.generation())));
+                stream -> SpreadRange.start(stream, request, () -> bounds(stream.spread, request)));
+    }
+
+    /** Also checks the filter, which no member sees before the first page. */
+    private static ReadRequest.Bounds bounds(Spread spread, ReadRequest request) {
+        String filter = request.filter();
+        if (spread.collects() && filter != null && Filter.parse(filter).usesHeaders()) {
+            throw Filter.headersOfCollection("filter");
+        }
+        return request.bounds(spread.generation());
     }
 
     @Override

@@ -9,6 +9,26 @@ interface Condition {
     /** The side of a condition that depends on the payload. The value is valid until the payload is asked for another. */
     interface Operand {
         Value in(Payload payload);
+
+        /** False if the payload's bytes say nothing about the value. */
+        default boolean isInPayload() {
+            return true;
+        }
+    }
+
+    /** {@code number(…)} of a path or a header. */
+    record NumberOperand(Operand of) implements Operand {
+        @Override
+        public Value in(Payload payload) {
+            Value value = of.in(payload);
+            value.keepNumber();
+            return value;
+        }
+
+        @Override
+        public boolean isInPayload() {
+            return of.isInPayload();
+        }
     }
 
     enum Comparison {
@@ -106,6 +126,6 @@ interface Condition {
         TextSearch search = literal.search();
         Condition condition =
                 testing(operand, test, clashes.and(value -> search.isIn(value.bytes, value.from, value.to)));
-        return payload -> payload.mayHave(search) && condition.holds(payload);
+        return operand.isInPayload() ? payload -> payload.mayHave(search) && condition.holds(payload) : condition;
     }
 }

@@ -4,15 +4,17 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Problem;
 import java.util.List;
 
-/** A condition on an event's payload. A filter never fails on an event. Immutable. */
+/** A condition on an event's payload and headers. A filter never fails on an event. Immutable. */
 public final class Filter {
     final Condition condition;
     final PathTree paths;
 
     private final String text;
     private final boolean usesHasText;
+    private final boolean usesHeaders;
 
-    Filter(String text, Condition condition, PathTree paths, boolean usesHasText) {
+    Filter(String text, Condition condition, PathTree paths, boolean usesHasText, boolean usesHeaders) {
+        this.usesHeaders = usesHeaders;
         this.usesHasText = usesHasText;
         this.text = text;
         this.condition = condition;
@@ -32,6 +34,19 @@ public final class Filter {
     /** True if the filter has a function that servers of format 6 can't parse. */
     public boolean usesHasText() {
         return usesHasText;
+    }
+
+    /** True if the filter has {@code header()}. */
+    public boolean usesHeaders() {
+        return usesHeaders;
+    }
+
+    /** The refusal of {@code header()} on a collection, where it would never find anything. */
+    public static Problem headersOfCollection(String parameter) {
+        return Problem.badParameter(
+                parameter,
+                parameter + " can't use header() on a collection, whose copies have the headers in their payload; "
+                        + "write @.headers.type or @.headers['x-id']");
     }
 
     /** The runs of events that match. Nothing is copied. For many calls on one thread, a {@link Sieve} makes less garbage. */

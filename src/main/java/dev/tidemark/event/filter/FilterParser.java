@@ -1,11 +1,13 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.filter.Condition.Comparison;
 import dev.tidemark.event.filter.Condition.Operand;
 import dev.tidemark.event.id.Problem;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,12 +20,13 @@ import org.jspecify.annotations.Nullable;
  *  test   = ( "contains" | "starts_with" ) "(" ( path | "text(@)" ) "," literal ")"
  *         | ( "has_text" | "has_text_any_case" ) "(" path "," string ")"
  *  side   = literal | path | "text(@)" | "number(" path ")"             one of the two sides is a literal
- *  path   = "@" { "." name | "[" ( string | index ) "]" }
+ *  path   = "@" { "." name | "[" ( string | index ) "]" }  |  "header(" string ")"
  * </pre>
  */
 public final class FilterParser {
     private static final String EXAMPLE = "@.level == \"error\" && @.ms > 500";
     private static final String SEARCH = "contains(text(@), \"timeout\")";
+    private static final String HEADER = "header(\"type\") == \"paid\"";
     private static final String ONE_VALUE =
             "a path names one value, so wildcards, slices, lists, '..' and nested filters aren't allowed";
 
@@ -34,8 +37,9 @@ public final class FilterParser {
     private int conditions;
     private int depth;
     private boolean usesHasText;
+    private boolean usesHeaders;
 
-    /** A part of a condition. A path has an operand too, and so has a literal. */
+    /** A part of a condition. A path has an operand too, and so has a literal. A header has an operand and a test. */
     private record Term(
             int start,
             @Nullable Operand operand,
@@ -56,9 +60,9 @@ public final class FilterParser {
     static KeyPath keyPath(String source) {
         FilterParser parser = new FilterParser(source, true);
         parser.checkCharacters();
-        PathTree path = parser.text.sees("@") ? parser.path() : null;
+        Operand path = parser.seesPath() ? parser.term(false).operand : null;
         if (path == null || !parser.text.isAtEnd()) {
-            throw parser.text.wrong("a key is one path, which begins with '@'", KeyPath.EXAMPLE);
+            throw parser.text.wrong("a key is one path, which begins with '@', or one header", KeyPath.EXAMPLE);
         }
         parser.root.numberFrom(0);
         return new KeyPath(source, parser.root, path);
@@ -72,7 +76,7 @@ public final class FilterParser {
             throw text.peek() == ')' ? text.wrong("the bracket closes nothing", "(@.a || @.b) && @.c") : unexpected();
         }
         root.numberFrom(0);
-        return new Filter(source, condition, root, usesHasText);
+        return new Filter(source, condition, root, usesHasText, usesHeaders);
     }
 
     private void checkCharacters() {
@@ -234,6 +238,7 @@ public final class FilterParser {
 
     private Term function(int start, String name) {
         Term call = switch (name) {
+            case "header" -> header(start);
             case "text" -> new Term(start, rawText(), null, null, null);
             case "number" -> new Term(start, number(), null, null, null);
             case "contains", "starts_with" -> new Term(start, null, null, null, search(name));
@@ -241,13 +246,34 @@ public final class FilterParser {
             default ->
                 throw text.wrong(
                         start,
-                        "the functions are contains, has_text, has_text_any_case, starts_with, number and text",
+                        "the functions are contains, has_text, has_text_any_case, starts_with, number, text and header",
                         SEARCH);
         };
         if (!text.takes(")")) {
             throw text.wrong("')' must end " + name + " here", "number(@.sum) >= 100 || " + SEARCH);
         }
         return call;
+    }
+
+    private Term header(int start) {
+        usesHeaders = true;
+        HeaderOperand header = new HeaderOperand(headerName());
+        return new Term(
+                start, header, null, null, payload -> !header.in(payload).isAbsent());
+    }
+
+    private String headerName() {
+        text.skipSpace();
+        if (!text.seesString()) {
+            throw text.wrong("header takes a name in quotes", HEADER);
+        }
+        int start = text.at;
+        String written = new String(text.string(), StandardCharsets.UTF_8);
+        try {
+            return Headers.name(written);
+        } catch (Problem noName) {
+            throw text.wrong(start, noName.detail(), HEADER).causedBy(noName);
+        }
     }
 
     private Operand rawText() {
@@ -258,16 +284,16 @@ public final class FilterParser {
     }
 
     private Operand number() {
-        if (!text.sees("@")) {
+        Operand path = seesPath() ? term(false).operand : null;
+        if (path == null) {
             throw text.wrong("number takes a path", "number(@.sum) >= 100");
         }
-        PathTree path = path();
-        return payload -> payload.numberAt(path);
+        return new Condition.NumberOperand(path);
     }
 
     private Condition search(String name) {
         String example = name + "(@.message, \"timeout\")";
-        Operand searched = text.sees("@") || text.sees("text(") ? term(false).operand : null;
+        Operand searched = seesPath() || text.sees("text(") ? term(false).operand : null;
         if (searched == null || !text.takes(",")) {
             throw text.wrong(name + " takes a path or text(@), a comma, and what to look for", example);
         }
@@ -284,12 +310,16 @@ public final class FilterParser {
     }
 
     private Condition hasText(String name) {
-        PathTree path = text.sees("@") ? path() : null;
-        if (path == null || !text.takes(",") || !(text.sees("\"") || text.sees("'"))) {
+        Term searched = seesPath() ? term(false) : null;
+        if (searched == null || !text.takes(",") || !(text.sees("\"") || text.sees("'"))) {
             throw text.wrong(name + " takes a path, a comma, and a string", name + "(@, \"timeout\")");
         }
         usesHasText = true;
         LooseSearch search = new LooseSearch(Value.ofText(text.string()), name.equals("has_text_any_case"));
+        if (searched.operand instanceof HeaderOperand header) {
+            return payload -> payload.hasText(header, search);
+        }
+        PathTree path = Objects.requireNonNull(searched.path);
         return payload -> payload.hasText(path, search);
     }
 
@@ -299,6 +329,10 @@ public final class FilterParser {
     }
 
     // ---- paths
+
+    private boolean seesPath() {
+        return text.sees("@") || text.sees("header(");
+    }
 
     private PathTree path() {
         text.at++;

@@ -8,7 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the key of an event in its payload. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written. It stands for the
+ * Finds the key of an event in its payload or headers. A key is a string's text without escapes, or a number, {@code true} or {@code false} as written. It stands for the
  * first 64 bits of its SHA-256, which journals store. A collision only makes two keys wait for each other. One thread at a time.
  */
 public final class KeyPath {
@@ -17,14 +17,14 @@ public final class KeyPath {
     /** The key that all events without one share. */
     public static final long NONE = 0;
 
-    static final String EXAMPLE = "@.user.id or @['order-id']";
+    static final String EXAMPLE = "@.user.id or @['order-id'] or header(\"key\")";
 
     private final String text;
-    private final PathTree path;
+    private final Condition.Operand path;
     private final Payload payload;
     private final MessageDigest digest;
 
-    KeyPath(String text, PathTree root, PathTree path) {
+    KeyPath(String text, PathTree root, Condition.Operand path) {
         this.text = text;
         this.path = path;
         payload = new Payload(root);
@@ -45,7 +45,12 @@ public final class KeyPath {
         return text;
     }
 
-    /** The value at the path in an event, cut to {@code bytesMax}: a string's text, or else JSON. Null if the payload has none. */
+    /** True for {@code header()}. */
+    public boolean isHeader() {
+        return !path.isInPayload();
+    }
+
+    /** The value at the path in an event, cut to {@code bytesMax}: a string's text, or else JSON. Null if the event has none. */
     public @Nullable String value(Chunk chunk, int index, int bytesMax) {
         return value(
                 FieldPairs.typeOf(chunk, index),
@@ -58,7 +63,7 @@ public final class KeyPath {
     @Nullable
     String value(String type, byte[] source, int from, int length, int bytesMax) {
         payload.load(type, source, from, from + length);
-        Value value = payload.at(path);
+        Value value = path.in(payload);
         String found = value.isAbsent()
                 ? null
                 : new String(
@@ -76,7 +81,7 @@ public final class KeyPath {
     /** The key of a payload, which is {@code length} bytes of {@code source}. */
     long key(String type, byte[] source, int from, int length) {
         payload.load(type, source, from, from + length);
-        Value value = payload.at(path);
+        Value value = path.in(payload);
         long key = NONE;
         if (value.isScalar()) {
             digest.update(value.bytes, value.from, value.to - value.from);

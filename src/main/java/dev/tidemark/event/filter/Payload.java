@@ -30,6 +30,9 @@ final class Payload {
     /** True once a condition has failed on a value of another type. */
     boolean incomparable;
 
+    /** Room for a header's value. */
+    private byte[] header = NOTHING;
+
     private String type = ContentType.JSON;
     private byte[] bytes = NOTHING;
     private int from;
@@ -79,8 +82,23 @@ final class Payload {
         return value;
     }
 
-    Value numberAt(PathTree path) {
-        at(path).keepNumber();
+    /** The stored type, which has the event's headers. */
+    String type() {
+        return type;
+    }
+
+    Value missing() {
+        value.setNothing();
+        return value;
+    }
+
+    /** A JSON string in the {@link #type}, which is ASCII. The range includes the quotes. */
+    Value stringInType(int start, int end) {
+        header = header.length < end - start ? new byte[end - start] : header;
+        for (int i = start; i < end; i++) {
+            header[i - start] = (byte) type.charAt(i);
+        }
+        value.setJson(header, 0, end - start);
         return value;
     }
 
@@ -93,6 +111,11 @@ final class Payload {
     /** True if a value has a text. The whole payload is searched as its bytes, whatever its type. */
     boolean hasText(PathTree path, LooseSearch search) {
         return path.number == 0 ? search.isIn(text(), scratch) : has(path) && search.isIn(at(path), scratch);
+    }
+
+    boolean hasText(HeaderOperand operand, LooseSearch search) {
+        Value found = operand.in(this);
+        return !found.isAbsent() && search.isIn(found, scratch);
     }
 
     private Form scan() {

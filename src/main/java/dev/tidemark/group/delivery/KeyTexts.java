@@ -1,5 +1,6 @@
 package dev.tidemark.group.delivery;
 
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Position;
@@ -20,7 +21,7 @@ final class KeyTexts {
     static final long WAIT_MS = 2_000;
 
     private static final int IDS_AT_ONCE = 100;
-    /** No further batch is read once the payloads so far have this size. */
+    /** No further batch is read once the payloads and headers so far have this size. */
     private static final long BYTES_MAX = 16 << 20;
 
     private final JournaledGroups journaled;
@@ -80,7 +81,7 @@ final class KeyTexts {
 
     /** Records the text of an event's key, if it has one. */
     private void recordKey(Position id, Chunk chunk, int index) {
-        bytes += chunk.payloadLength(index);
+        bytes += chunk.payloadLength(index) + Headers.bytes(chunk.type(index));
         String text = path.value(chunk, index, GroupLimits.NAME_BYTES_MAX);
         if (text != null && path.key(chunk, index) != KeyPath.NONE) {
             texts.put(id, text);

@@ -1,6 +1,7 @@
 package dev.tidemark.group.delivery;
 
 import dev.tidemark.event.StoredFormat;
+import dev.tidemark.event.filter.Filter;
 import dev.tidemark.event.filter.KeyPath;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -232,6 +233,10 @@ final class StreamGroups {
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         wanted.checkWhole();
+        String withHeader = wanted.settingWithHeader();
+        if (withHeader != null && journaled.source.settings().isCollection()) {
+            throw Filter.headersOfCollection(withHeader);
+        }
         // Another call may create the group while the start is looked up and the journal is marked. Then start again.
         return Starts.find(journaled.source, start)
                 .compose(found -> log.markFormat(wanted.storedFormat()).map(found))

@@ -3,6 +3,7 @@ package dev.tidemark.resp.command;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   1764440000123-4   data {"order":17}   type application/json; left out   time 1764440000000; only if claimed
+ *                     headers {"type":"paid"}; only if there are any
  * </pre>
  *
  * An event that came by {@code XADD}, here or in an adopted stream, has the fields that its writer gave it.
@@ -27,6 +29,7 @@ public final class EventFields {
     private static final byte[] DATA = ascii("data");
     private static final byte[] TYPE = ascii("type");
     private static final byte[] TIME = ascii("time");
+    private static final byte[] HEADERS = ascii("headers");
 
     private EventFields() {}
 
@@ -45,7 +48,7 @@ public final class EventFields {
         if (own != null) {
             return own;
         }
-        List<byte[]> fields = new ArrayList<>(6);
+        List<byte[]> fields = new ArrayList<>(8);
         fields.add(DATA);
         fields.add(payload);
         if (!type.equals(ContentType.JSON)) {
@@ -55,6 +58,11 @@ public final class EventFields {
         if (chunk.time(i) != Event.NO_TIME) {
             fields.add(TIME);
             fields.add(ascii(Long.toString(chunk.time(i))));
+        }
+        String headers = Headers.json(chunk.type(i));
+        if (headers != null) {
+            fields.add(HEADERS);
+            fields.add(ascii(headers));
         }
         return fields;
     }

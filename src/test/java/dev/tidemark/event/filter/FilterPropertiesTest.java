@@ -31,8 +31,8 @@ class FilterPropertiesTest {
                 boolean expected = rule.holds().test(payload);
                 assertEquals(
                         expected,
-                        sieve.passes(ContentType.JSON, json, 1, json.length - 3),
-                        "seed " + seed + ": " + rule.text() + " on " + payload.text());
+                        sieve.passes(payload.type(), json, 1, json.length - 3),
+                        "seed " + seed + ": " + rule.text() + " on " + payload.text() + payload.headers());
                 matched += expected ? 1 : 0;
             }
         }
@@ -90,7 +90,7 @@ class FilterPropertiesTest {
             for (int i = 0; i < PAYLOADS; i++) {
                 RandomFilters.Written payload = random.payload();
                 byte[] json = payload.text().getBytes(StandardCharsets.UTF_8);
-                boolean unused = sieve.passes(ContentType.JSON, json, 0, json.length);
+                boolean unused = sieve.passes(payload.type(), json, 0, json.length);
                 assertEquals(rule.holds().test(payload) ? 1 : 0, sieve.takeIncomparable(), "seed " + seed);
             }
         }

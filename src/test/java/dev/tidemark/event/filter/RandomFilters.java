@@ -1,12 +1,17 @@
 package dev.tidemark.event.filter;
 
+import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Headers;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -16,6 +21,7 @@ final class RandomFilters {
     private static final Object NULL = new Object();
 
     private static final List<String> NAMES = List.of("a", "b", "ab", "ä", "a b", "", "😀", "q\"'", "0");
+    private static final List<String> HEADERS = List.of("a", "ab", "b.a");
     private static final List<String> TEXTS = List.of(
             "", "a", "ab", "aab", "aaab", "b", "ä", "\uffff", "😀", "\\", "\"", "'", "\n", "/", "]", "}", ",", "1",
             "-1.50", "007", "1e1", ".5", "1e", "+", "true");
@@ -47,7 +53,15 @@ final class RandomFilters {
     private static final List<String> SIGNS = List.of("==", "!=", "<", "<=", ">", ">=");
 
     /** @param value a map, list, string, decimal or boolean, or {@link #NULL} */
-    record Written(String text, Object value) {}
+    record Written(String text, Object value, SortedMap<String, String> headers) {
+        Written(String text, Object value) {
+            this(text, value, new TreeMap<>());
+        }
+
+        String type() {
+            return Headers.join(ContentType.JSON, headers);
+        }
+    }
 
     record Rule(String text, Predicate<Written> holds) {}
 
@@ -93,7 +107,12 @@ final class RandomFilters {
 
     Written payload() {
         Written value = value(0);
-        return new Written(space() + value.text + space(), value.value);
+        SortedMap<String, String> headers = new TreeMap<>();
+        for (int i = random.nextInt(4); i > 0; i--) {
+            // No value has a line break. A text that looks like another header takes its place.
+            headers.put(any(HEADERS), any(TEXTS).replace("\n", "\",\"a\":\"a"));
+        }
+        return new Written(space() + value.text + space(), value.value, headers);
     }
 
     private Written value(int depth) {
@@ -165,7 +184,16 @@ final class RandomFilters {
         return new Rule(path.text, payload -> !MISSING.equals(path.value.apply(payload)));
     }
 
+    private Side header() {
+        String name = any(HEADERS);
+        String written = quoted(random.nextBoolean() ? name : name.toUpperCase(Locale.ROOT), quote());
+        return new Side("header(" + space() + written + space() + ")", event -> member(event.headers, name));
+    }
+
     private Side path() {
+        if (random.nextInt(5) == 0) {
+            return header();
+        }
         Side path = new Side("@", Written::value);
         for (int i = any(List.of(0, 1, 1, 1, 1, 2, 2, 3)); i > 0; i--) {
             String name = name();
