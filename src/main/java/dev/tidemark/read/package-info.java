@@ -16,7 +16,7 @@
  * one shard. {@code merge.StreamSource} is the access to the three sources, and {@code merge.MergeRead} joins them.
  * {@code merge.RangeRead}, {@code merge.ReverseRead} and {@code merge.TailRead} build on that. Then read {@code
  * follow.StreamSubscription} and {@code follow.StreamFeed}. {@code ParkingSubscription}, {@code ConnectionScheduler} and
- * {@code Parking} put many subscriptions on one connection. {@code audit.AuditRead} and {@code
+ * {@code Parking} park quiet subscriptions, and put many on one connection. {@code audit.AuditRead} and {@code
  * audit.StreamVerification} are the checks.
  *
  * <p><b>Invariants.</b> A read has no hole and no repeat, even while folds and trims go on: W is read again after each

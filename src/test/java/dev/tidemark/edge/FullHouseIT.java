@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Crowds of pages at the limits of a server and of its proxy. */
@@ -107,6 +108,7 @@ class FullHouseIT {
     }
 
     @Test
+    @EnabledForJreRange(maxVersion = 25, disabledReason = "a later Java protects the final field that holds it")
     void aPageDoesNotKeepItsRequest() throws Exception {
         try (ServerProcess server = ServerProcess.startFresh(dir, Map.of())) {
             int port = URI.create(server.url()).getPort();

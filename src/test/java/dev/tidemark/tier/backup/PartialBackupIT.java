@@ -17,7 +17,9 @@ import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.support.proxy.TcpProxy;
+import dev.tidemark.tier.DirectoryStore;
 import dev.tidemark.tier.backup.CopyScene.Read;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -27,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -86,6 +89,21 @@ class PartialBackupIT {
             verify(scene.backup()).succeeded();
             scene.restore(scene.backup()).succeeded();
             scene.readRestored("s").assertWhole(ids);
+        }
+    }
+
+    @Test
+    void aRepairAsksAgainForASegmentThatWasCutOnItsWay() throws IOException {
+        try (ServerProcess server = scene.start()) {
+            backUpInThreeRuns(server);
+            byte[] whole = Files.readAllBytes(segments().get(1));
+            Files.delete(segments().get(1));
+            var stream = Backup.idIn(server.api().get("/v1/streams/s/record").text());
+            var responses = List.of(Arrays.copyOf(whole, 100), whole).iterator();
+            long stored = Backup.open(new DirectoryStore(scene.backup()))
+                    .repair(stream, after -> new ByteArrayInputStream(responses.next()), () -> {});
+            assertEquals(whole.length, stored);
+            verify(scene.backup()).succeeded();
         }
     }
 
