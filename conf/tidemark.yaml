@@ -19,6 +19,9 @@ http:
   hosts: []
   # Origins of web pages that may call, such as https://app.example.org: a request with another Origin is refused.
   allowed_origins: []
+  # Request headers that an append may store with ?headers=. List no secret that a proxy adds, because writers could read
+  # it back. Credentials, host and origin are refused. Give all nodes of a cluster the same list.
+  event_headers: [traceparent, tracestate]
   # Maximum size of a request's headers together. 1KiB to 1MiB.
   header_bytes: 8KiB
   # Timeout for a request's body. Each 64 KiB adds a second. 100ms to 1h.

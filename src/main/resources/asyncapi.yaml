@@ -279,6 +279,7 @@ components:
           at: {type: integer}
           time: {type: integer}
           content_type: {type: string}
+          headers: {type: object, additionalProperties: {type: string}}
           provisional: {const: true}
           late: {const: true}
           finish: {const: true}

@@ -223,6 +223,12 @@ paths:
           in: query
           description: True if the body is JSON in any layout, and each element of an array is an event, or an envelope.
           schema: {type: boolean, default: false}
+        - name: headers
+          in: query
+          description: |
+            Names of the request's headers that each event keeps, separated by commas. Allowed are those of the setting
+            `http.event_headers`, and `tidemark-sender`. Absent ones are skipped. Not with envelopes.
+          schema: {type: string}
         - name: cloudevent
           in: query
           description: True to store a CloudEvent of binary mode, with its `ce-` headers, as `application/cloudevents+json`.
@@ -568,6 +574,9 @@ paths:
             Event-Id:
               required: true
               schema: {$ref: '#/components/schemas/EventId'}
+            Event-Headers:
+              description: The event's headers, as a JSON object in ASCII. Missing if there are none.
+              schema: {type: string}
             Event-At:
               description: Time of the id, Unix milliseconds. Missing in adopted streams whose ids aren't times.
               schema: {type: integer, format: int64}
@@ -1811,6 +1820,10 @@ components:
         content_type:
           description: Left out for `application/json`.
           type: string
+        headers:
+          description: Left out if there are none. `tidemark-sender` is `token:NAME` or `jwt:SUB`, and no writer can choose it.
+          type: object
+          additionalProperties: {type: string}
         provisional:
           description: The event may still get another place in the order.
           type: boolean
@@ -2194,6 +2207,10 @@ components:
           type: [string, integer, number, 'null']
           format: int64
         content_type: {type: string}
+        headers:
+          description: At most 32, with 4,096 bytes together. The server fills in an empty `tidemark-sender`.
+          type: [object, 'null']
+          additionalProperties: {type: string}
 
     Envelope:
       description: An event with its attributes, on one line.
@@ -2219,6 +2236,10 @@ components:
           type: [string, integer, number, 'null']
           format: int64
         content_type: {type: string}
+        headers:
+          description: At most 32, with 4,096 bytes together. The server fills in an empty `tidemark-sender`.
+          type: [object, 'null']
+          additionalProperties: {type: string}
         id:
           description: Imports the event under this id, which must be above the stream's last one.
           $ref: '#/components/schemas/EventId'

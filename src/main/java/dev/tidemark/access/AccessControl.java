@@ -31,10 +31,17 @@ public final class AccessControl {
      * @param untilMs time at which the token expires
      * @param source the tokens in which the token was found
      * @param refusal the reason why the token isn't valid; empty if it is valid
+     * @param sender see {@link Caller#sender}
      */
-    record Grant(String name, Rights rights, long untilMs, Object source, String refusal) {
-        Grant(String name, Rights rights, long untilMs, Object source) {
-            this(name, rights, untilMs, source, "");
+    record Grant(
+            String name,
+            Rights rights,
+            long untilMs,
+            Object source,
+            String refusal,
+            @Nullable String sender) {
+        Grant(String name, Rights rights, long untilMs, Object source, @Nullable String sender) {
+            this(name, rights, untilMs, source, "", sender);
         }
 
         boolean isKnown() {
@@ -176,7 +183,7 @@ public final class AccessControl {
     Grant grant(@Nullable String token) {
         Known now = known;
         if (open) {
-            return new Grant("everybody", Rights.ALL, Tokens.NEVER, now);
+            return new Grant("everybody", Rights.ALL, Tokens.NEVER, now, null);
         }
         if (token == null || token.isEmpty()) {
             return refused(UNKNOWN, now);
@@ -195,7 +202,7 @@ public final class AccessControl {
     }
 
     private Grant refused(String reason, Known in) {
-        return new Grant("", Rights.NONE, clock.wallMs() + REFUSED_MS, in, reason);
+        return new Grant("", Rights.NONE, clock.wallMs() + REFUSED_MS, in, reason, null);
     }
 
     /**

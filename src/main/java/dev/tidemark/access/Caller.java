@@ -34,6 +34,11 @@ public final class Caller {
         return grant().name();
     }
 
+    /** The client as the sender of events: {@code token:NAME} or {@code jwt:SUB}. Null if no token names the client. */
+    public @Nullable String sender() {
+        return grant().sender();
+    }
+
     /** True if the client has a valid token, or needs none. */
     public boolean isKnown() {
         return grant().isKnown();

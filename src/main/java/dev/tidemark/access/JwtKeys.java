@@ -126,7 +126,8 @@ final class JwtKeys {
                 ? 1_000 * (expires.longValue() + options.leewaySeconds())
                 : Tokens.NEVER;
         Object subject = Objects.requireNonNullElseGet(claims.getValue("sub"), () -> Tokens.hash(token));
-        return new AccessControl.Grant("jwt " + subject, rights, untilMs, source);
+        boolean isNamed = subject instanceof Number || (claims.getValue("sub") instanceof String sub && !sub.isEmpty());
+        return new AccessControl.Grant("jwt " + subject, rights, untilMs, source, isNamed ? "jwt:" + subject : null);
     }
 
     /** The reason for a failed check. Vert.x distinguishes the failed checks of claims only by its messages. */

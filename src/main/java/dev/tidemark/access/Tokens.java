@@ -77,7 +77,8 @@ final class Tokens {
         Entry entry = byHash.get(hash(token));
         return entry == null || entry.expiresMs() <= nowMs
                 ? null
-                : new AccessControl.Grant(entry.name(), entry.rights(), entry.expiresMs(), source);
+                : new AccessControl.Grant(
+                        entry.name(), entry.rights(), entry.expiresMs(), source, "token:" + entry.name());
     }
 
     /** A new token of 256 random bits. */

@@ -1,6 +1,7 @@
 package dev.tidemark.archive;
 
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Gap;
 import java.util.List;
@@ -21,7 +22,7 @@ public record ArchivePage(Chunk events, List<Gap> gaps, boolean more) {
 
     /** Weight of an event towards {@code bytesMax} of a read: about the memory that the page takes for the event. */
     public static long weight(String type, int payloadLength) {
-        long weight = 128L + type.length() + payloadLength;
+        long weight = 128L + type.length() + Headers.bytes(type) + payloadLength;
         return ContentType.isJson(type) ? weight : weight + 4L * payloadLength / 3;
     }
 }

@@ -3,6 +3,7 @@ package dev.tidemark.block;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
@@ -35,6 +36,7 @@ public final class BlockWriter implements AutoCloseable {
 
     private int count;
     private int columns;
+    private int headerBytes;
     private long bytesMax;
     private int firstStripe;
     private long firstOrdinal;
@@ -81,8 +83,9 @@ public final class BlockWriter implements AutoCloseable {
         return count;
     }
 
+    /** Bytes of the payloads so far, with the headers that differ from those of the event before. */
     public int payloadBytes() {
-        return payloads.length();
+        return payloads.length() + headerBytes;
     }
 
     /** Adds an event. The caller must check {@link #takes} and {@link #hasRoom} first. */
@@ -135,6 +138,7 @@ public final class BlockWriter implements AutoCloseable {
         } else {
             columns |= Block.TYPES;
             types.text(type);
+            headerBytes += Headers.bytes(type);
             lastType = type;
         }
         ExtrasBytes.write(more, extras);
@@ -187,6 +191,7 @@ public final class BlockWriter implements AutoCloseable {
         payloads.clear();
         count = 0;
         columns = 0;
+        headerBytes = 0;
         bytesMax = 0;
         lastOrdinal = 0;
         lastAhead = 0;

@@ -289,7 +289,7 @@ public record StreamRecord(
             return Math.max(StoredFormat.SHARED_QUEUE, eventsFormat);
         }
         if (id.name().isOfCheckpoints()) {
-            return Math.max(StoredFormat.COLLECTIONS, eventsFormat);
+            return StoredFormat.COLLECTIONS;
         }
         if (!erasure.isEmpty()) {
             return Math.max(StoredFormat.ERASURES, eventsFormat);

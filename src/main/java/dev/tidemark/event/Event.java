@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param ordinal number of the event in its stripe, from 1
  * @param time claimed time in Unix milliseconds, or {@link #NO_TIME}
  * @param late true if the claimed time was at or below the frontier
- * @param type content type, as {@link ContentType#normalize} returns it
+ * @param type content type, as {@link ContentType#normalize} returns it, followed by any {@link Headers}
  * @param extras producer fields and voided ordinals, if there are any
  * @param payload the bytes as they came in; not copied, so nobody may change them
  */
@@ -30,6 +30,11 @@ public record Event(
         byte[] payload) {
     /** Stands for "no claimed time". */
     public static final long NO_TIME = Long.MIN_VALUE;
+
+    /** Bytes of payload and {@link Headers}, which count for limits and budgets. */
+    public int bytes() {
+        return payload.length + Headers.bytes(type);
+    }
 
     public boolean hasTime() {
         return time != NO_TIME;
@@ -47,6 +52,6 @@ public record Event(
 
     @Override
     public String toString() {
-        return "event " + id + " #" + ordinal + ", " + payload.length + " bytes of " + type;
+        return "event " + id + " #" + ordinal + ", " + payload.length + " bytes of " + Headers.strip(type);
     }
 }

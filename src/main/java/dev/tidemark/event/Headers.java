@@ -118,10 +118,9 @@ public final class Headers {
         if (headers.put(name(name), value) != null) {
             throw refusal(name, "is repeated");
         }
-        for (int i = 0; i < value.length(); i++) {
-            if (Character.isISOControl(value.charAt(i))) {
-                throw refusal(name, "has a control character in its value");
-            }
+        if (value.codePoints()
+                .anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
+            throw refusal(name, "has a control character, or half of a surrogate pair, in its value");
         }
         if (headers.size() > Limits.HEADERS_MAX) {
             throw Problem.tooLarge(

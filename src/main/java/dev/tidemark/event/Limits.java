@@ -3,7 +3,7 @@ package dev.tidemark.event;
 /**
  * Greatest sizes, all in one place. The constants are fixed. The components can be configured; their relations are checked here.
  *
- * @param eventBytesMax greatest payload of one event
+ * @param eventBytesMax greatest payload of one event, with its headers
  * @param bodyBytesMax greatest decoded body of one request
  * @param batchEventsMax most events in one request
  * @param pageBytesMax greatest response that isn't streamed; a longer one ends early and says so

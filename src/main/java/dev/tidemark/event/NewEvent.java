@@ -1,13 +1,14 @@
 package dev.tidemark.event;
 
 import dev.tidemark.event.id.EventId;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An event on its way in, before it has an id.
  *
  * @param payload bytes as they came; not copied, so nobody may change them
- * @param type content type, as {@link ContentType#normalize} returns it
+ * @param type content type, as {@link ContentType#normalize} returns it, followed by any {@link Headers}
  * @param time claimed time in Unix milliseconds, or {@link Event#NO_TIME}
  * @param importId the event's own id if an import keeps that, else null
  * @param line physical line in the request's body, from 1
@@ -18,6 +19,19 @@ public record NewEvent(
         byte[] payload, String type, long time, @Nullable EventId importId, int line, boolean rescueLate) {
     public NewEvent(byte[] payload, String type, long time, @Nullable EventId importId) {
         this(payload, type, time, importId, 1, false);
+    }
+
+    /** Bytes of payload and {@link Headers}, which count for limits and budgets. */
+    public int bytes() {
+        return payload.length + Headers.bytes(type);
+    }
+
+    public static long bytes(List<NewEvent> events) {
+        long bytes = 0;
+        for (int i = 0; i < events.size(); i++) {
+            bytes += events.get(i).bytes();
+        }
+        return bytes;
     }
 
     public NewEvent rescuedIfLate() {

@@ -70,10 +70,12 @@ public final class StoredFormat {
     /** The format that brought events with headers, and groups that use them. */
     public static final int HEADERS = 12;
 
-    /** The newest format that only streams can begin. A data directory's newer one says nothing about its streams. */
-    public static final int STREAMS = 10;
-
     private StoredFormat() {}
+
+    /** The newest format that the streams of a data directory can need, journals aside. No stream needs {@link #LONG_FILES}. */
+    public static int ofStreamsIn(int directoryFormat) {
+        return directoryFormat == LONG_FILES ? ERASURES : directoryFormat;
+    }
 
     /** The newest format that this version reads. Raise this with each new format above. */
     public static int newest() {

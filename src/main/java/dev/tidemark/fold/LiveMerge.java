@@ -100,11 +100,11 @@ final class LiveMerge {
             return;
         }
         if (found.putIfAbsent(event.id(), new Found(stripe, event)) == null) {
-            bytes += event.payload().length;
+            bytes += event.bytes();
         }
         // If the slice is too large, drop its newest events and lower its end, also for the stripes that follow.
         while (found.size() > Limits.SLICE_EVENTS_MAX || (bytes > Limits.SLICE_BYTES_MAX && found.size() > 1)) {
-            bytes -= found.pollLastEntry().getValue().event.payload().length;
+            bytes -= found.pollLastEntry().getValue().event.bytes();
             through = found.lastKey();
         }
     }

@@ -321,7 +321,7 @@ final class StreamFold {
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
                 left--;
-                bytes += chunk.payloadLength(i);
+                bytes += chunk.eventBytes(i);
                 // End a span every SPAN_EVENTS events, and at the end of each chunk. `left` counts the events still to
                 // come, so archivedOrdinal - left is the number of ordinals up to this event: 98, if the slice ends
                 // with 100 and 2 are left.

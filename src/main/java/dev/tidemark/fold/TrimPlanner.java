@@ -249,7 +249,7 @@ final class TrimPlanner {
                 for (Event event : page.events()) {
                     if (event.entry().compareTo(from) >= 0 && event.entry().isBefore(before)) {
                         count++;
-                        bytes += event.payload().length;
+                        bytes += event.bytes();
                     }
                 }
             }

@@ -47,7 +47,7 @@ final class Admission {
     private static final Pattern HEADER_NAME = Pattern.compile("[\\w!#$%&'*+.^`|~-]+");
 
     private static final String EXPOSED_HEADERS =
-            "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time, Tidemark-Parts, Tidemark-Hint";
+            "Retry-After, Producer-Expected-Seq, Event-Id, Event-At, Event-Time, Event-Headers, Tidemark-Parts, Tidemark-Hint";
 
     private static final CharSequence FETCH_SITE = HttpHeaders.createOptimized("sec-fetch-site");
     /** The header that says what a browser will do with the response. */

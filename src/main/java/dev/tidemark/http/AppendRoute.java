@@ -1,6 +1,7 @@
 package dev.tidemark.http;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.access.Caller;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
@@ -24,16 +25,27 @@ import java.util.List;
 /** {@code POST /v1/streams/{stream}/events}: appends events. */
 final class AppendRoute {
     private static final List<String> PARAMETERS = List.of(
-            "ack", "ids", "late", "split", "cloudevent", "member", "finish", "finish_after_idle", "expire_after");
+            "ack",
+            "ids",
+            "late",
+            "split",
+            "cloudevent",
+            "member",
+            "finish",
+            "finish_after_idle",
+            "expire_after",
+            "headers");
 
     private final Backend backend;
     private final Limits limits;
+    private final List<String> eventHeaders;
     private final HttpMetrics metrics;
     private final Clock clock;
 
-    AppendRoute(Backend backend, Limits limits, HttpMetrics metrics, Clock clock) {
+    AppendRoute(Backend backend, HttpOptions options, HttpMetrics metrics, Clock clock) {
         this.backend = backend;
-        this.limits = limits;
+        this.limits = options.limits();
+        this.eventHeaders = options.eventHeaders();
         this.metrics = metrics;
         this.clock = clock;
     }
@@ -47,11 +59,17 @@ final class AppendRoute {
         ExpectedEnd expectedEnd = ExpectedEnd.of(
                 exchange.onlyHeader(RequestHeader.IF_MATCH), exchange.onlyHeader(RequestHeader.IF_NONE_MATCH));
         String contentType = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
-        boolean mayImport = exchange.caller().isAdmin();
+        Caller caller = exchange.caller();
+        boolean mayImport = caller.isAdmin();
         String eventTime = exchange.onlyHeader(RequestHeader.EVENT_TIME);
         String contentEncoding = RequestHeader.joined(exchange.request.headers(), HttpHeaders.CONTENT_ENCODING);
+        String names = parameters.text("headers");
         BodyOptions options = BodyOptions.of(
-                parameters.flag("split", false), parameters.flag("cloudevent", false), exchange.request.headers());
+                parameters.flag("split", false),
+                parameters.flag("cloudevent", false),
+                exchange.request.headers(),
+                names == null ? null : BodyOptions.keep(names, eventHeaders, exchange.request.headers()),
+                caller.sender());
         int member = (int) parameters.number("member", exchange.member, 0, Setting.STRIPES_MAX - 1);
         LifeOptions life = LifeOptions.of(parameters::text);
         exchange.body.collect("limits.body_bytes", limits.bodyBytesMax(), (body, share) -> {

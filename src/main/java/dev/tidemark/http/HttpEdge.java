@@ -122,7 +122,7 @@ public final class HttpEdge extends VerticleBase {
         consumers = new ConsumerRoutes(backend, follow, limits, options, clock);
         liveReads = new LiveReads(limits, follow.metrics, options.timeouts(), wheel, clock);
         DurableRoutes durable = new DurableRoutes(backend, liveReads, options, metrics);
-        routes = new Routes(vertx, backend, follow, consumers, durable, options.limits(), metrics, clock);
+        routes = new Routes(vertx, backend, follow, consumers, durable, options, metrics, clock);
     }
 
     public BodyMemory bodies() {

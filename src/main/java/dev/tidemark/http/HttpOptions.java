@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls certificates; null for plain HTTP
  * @param timeouts time limits
  * @param noStore true if browsers may keep no copy of a read of the Durable Streams protocol
+ * @param eventHeaders names of the request headers that an append may store
  */
 public record HttpOptions(
         String host,
@@ -31,13 +32,15 @@ public record HttpOptions(
         boolean webSocketCompression,
         @Nullable Certificates tls,
         Timeouts timeouts,
-        boolean noStore) {
+        boolean noStore,
+        List<String> eventHeaders) {
     public static final int REQUEST_LINE_BYTES_MAX = 4096;
     /** Longest WebSocket message that a client may send. */
     public static final int CLIENT_MESSAGE_BYTES_MAX = 64 << 10;
 
     public HttpOptions {
         hosts = List.copyOf(hosts);
+        eventHeaders = List.copyOf(eventHeaders);
         allowedOrigins = List.copyOf(allowedOrigins);
     }
 
@@ -57,7 +60,8 @@ public record HttpOptions(
                 webSocketCompression,
                 encrypted && tls != null ? new Certificates(tls.certificate(), tls.key(), null) : null,
                 timeouts,
-                noStore);
+                noStore,
+                eventHeaders);
     }
 
     /**

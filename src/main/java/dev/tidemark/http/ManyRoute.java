@@ -83,7 +83,8 @@ final class ManyRoute {
                                 exchange.peer.identity(),
                                 life.lifetimes(),
                                 name -> caller.require(Right.WRITE, name),
-                                exchange::hasEnded)));
+                                exchange::hasEnded,
+                                caller.sender())));
     }
 
     /** Checks that the caller may write to some stream, so that only writers get memory for a body. */

@@ -4,6 +4,7 @@ import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Fields;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.Pinned;
@@ -230,8 +231,8 @@ final class ReadRoutes {
         String id = exchange.target.last("id");
         String field = Parameters.of(exchange.target.query(), List.of("field")).text("field");
         exchange.on(exchange.page(0, 1, () -> backend.reads().event(name, id)), event -> {
-            exchange.countRetained(event.payload().length);
-            exchange.inTurn(event.payload().length, () -> event(exchange, id, event, field));
+            exchange.countRetained(event.bytes());
+            exchange.inTurn(event.bytes(), () -> event(exchange, id, event, field));
         });
     }
 
@@ -248,6 +249,10 @@ final class ReadRoutes {
         }
         if (event.hasTime()) {
             headers.set("event-time", Long.toString(event.time()));
+        }
+        String stored = Headers.json(event.type());
+        if (stored != null) {
+            headers.set("event-headers", stored);
         }
         // A stored payload must never act as one of our pages, so this policy lets browsers run nothing in it.
         headers.set("content-security-policy", "default-src 'none'; sandbox");

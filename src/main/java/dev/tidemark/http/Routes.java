@@ -61,14 +61,15 @@ final class Routes {
             FollowRoutes follow,
             ConsumerRoutes consumers,
             DurableRoutes durable,
-            Limits limits,
+            HttpOptions options,
             HttpMetrics metrics,
             Clock clock) {
         this.backend = backend;
         this.durable = durable;
         this.follow = follow;
+        Limits limits = options.limits();
         MemberRoutes members = new MemberRoutes(backend, limits);
-        append = new AppendRoute(backend, limits, metrics, clock);
+        append = new AppendRoute(backend, options, metrics, clock);
         read = new ReadRoutes(backend, members, follow, limits);
         router = Router.router(vertx);
         StreamRoutes streams = new StreamRoutes(backend, members);

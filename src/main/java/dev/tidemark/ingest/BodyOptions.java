@@ -1,7 +1,15 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.Headers;
+import dev.tidemark.event.chunk.ByteScan;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.body.CloudEvent;
 import io.vertx.core.MultiMap;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,17 +18,58 @@ import org.jspecify.annotations.Nullable;
  * @param split true if each element of an array is an event ({@code split=true})
  * @param cloudEvent the attributes to store with the body ({@code cloudevent=true}), else null
  * @param dropsCloudEvent true if the headers hold a CloudEvent's attributes, and the request doesn't ask to store them
+ * @param kept the request's headers that each event gets; null without the parameter {@code headers}
+ * @param sender the client, as the value of {@link Headers#SENDER}; null if no token names the client
  */
-public record BodyOptions(boolean split, @Nullable CloudEvent cloudEvent, boolean dropsCloudEvent) {
-    public static final BodyOptions NONE = new BodyOptions(false, null, false);
+public record BodyOptions(
+        boolean split,
+        @Nullable CloudEvent cloudEvent,
+        boolean dropsCloudEvent,
+        @Nullable Map<String, String> kept,
+        @Nullable String sender) {
+    public static final BodyOptions NONE = new BodyOptions(false, null, false, null, null);
 
     /** Reads the options of a request from its parameters and headers. */
-    public static BodyOptions of(boolean split, boolean cloudEvent, MultiMap headers) {
+    public static BodyOptions of(
+            boolean split,
+            boolean cloudEvent,
+            MultiMap headers,
+            @Nullable Map<String, String> kept,
+            @Nullable String sender) {
         if (!cloudEvent) {
-            return new BodyOptions(split, null, headers.contains(CloudEvent.VERSION));
+            boolean drops = headers.contains(CloudEvent.VERSION);
+            return split || drops || kept != null || sender != null
+                    ? new BodyOptions(split, null, drops, kept, sender)
+                    : NONE;
         }
         CloudEvent binary = CloudEvent.of(headers, headers.get("Content-Type"));
         // A CloudEvent of binary mode is one event, also if its data is an array.
-        return new BodyOptions(split && binary == null, binary, false);
+        return new BodyOptions(split && binary == null, binary, false, kept, sender);
+    }
+
+    /**
+     * Picks the headers that the parameter {@code headers} names. Only the operator's list is allowed, because a writer could otherwise read back a secret
+     * that a proxy adds.
+     */
+    public static Map<String, String> keep(String names, List<String> allowed, MultiMap headers) {
+        SortedMap<String, String> kept = new TreeMap<>();
+        try {
+            for (String written : names.split(",", -1)) {
+                String name = Headers.name(written.strip());
+                if (!name.equals(Headers.SENDER) && allowed.stream().noneMatch(name::equalsIgnoreCase)) {
+                    throw Problem.badRequest("the header '" + name
+                            + "' isn't in the setting http.event_headers; add it there, or send envelopes");
+                }
+                byte[] value = String.join(", ", headers.getAll(name)).getBytes(StandardCharsets.ISO_8859_1);
+                if (!ByteScan.isUtf8(value, 0, value.length)) {
+                    throw Problem.badRequest("the header '" + name + "' isn't UTF-8");
+                }
+                Headers.add(kept, name, new String(value, StandardCharsets.UTF_8));
+            }
+        } catch (Problem e) {
+            throw BodyReading.storedNothing(e.with("parameter", "headers"));
+        }
+        kept.keySet().removeIf(name -> !name.equals(Headers.SENDER) && !headers.contains(name));
+        return kept;
     }
 }

@@ -153,11 +153,12 @@ public final class ManyAppends {
     }
 
     /** Builds the parts, which replace the body in the request's share of memory. */
-    private static List<Part> parts(List<StreamLines> streams, @Nullable Producer producer, ManyRequest request) {
+    private List<Part> parts(List<StreamLines> streams, @Nullable Producer producer, ManyRequest request) {
         Map<Setting, Object> lifetimes = Map.copyOf(request.lifetimes());
         Hashes hashes = producer == null ? null : new Hashes();
         List<Part> parts = new ArrayList<>(streams.size());
         long bytes = 0;
+        long eventBytes = 0;
         for (StreamLines lines : streams) {
             List<NewEvent> events = request.rescueLate()
                     ? lines.events().stream().map(NewEvent::rescuedIfLate).toList()
@@ -165,6 +166,9 @@ public final class ManyAppends {
             ProducerRequest once = producer == null || hashes == null
                     ? null
                     : new ProducerRequest(producer, hashes.of(events), request.connection());
+            events = AddedHeaders.toPart(events, request.sender(), parser);
+            eventBytes += NewEvent.bytes(events);
+            parser.checkTotal(eventBytes);
             parts.add(new Part(lines.stream(), AppendRequest.WHOLE, events, once, request.connection(), lifetimes));
             bytes += heapBytes(events);
         }
@@ -176,7 +180,7 @@ public final class ManyAppends {
     static long heapBytes(List<NewEvent> events) {
         long bytes = PART_OVERHEAD_BYTES;
         for (NewEvent event : events) {
-            bytes += event.payload().length + StreamWriter.EVENT_OVERHEAD_BYTES;
+            bytes += event.bytes() + StreamWriter.EVENT_OVERHEAD_BYTES;
         }
         return bytes;
     }
@@ -188,8 +192,7 @@ public final class ManyAppends {
                 mustWrite.accept(part.stream());
             } catch (Problem refusal) {
                 int line = part.events().get(0).line();
-                return Future.failedFuture(BodyReading.storedNothing(
-                        refusal.saying("line " + line + ": " + refusal.detail()).with("line", line)));
+                return Future.failedFuture(BodyReading.storedNothing(BodyParser.onLine(refusal, line)));
             }
         }
         return new PartRunner(parts, store, abandoned, callers, clock, underWay).run();

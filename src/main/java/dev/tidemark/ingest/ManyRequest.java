@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param lifetimes for the streams that the request creates
  * @param mustWrite throws a problem if the client may not write to a stream; called on the caller's event loop
  * @param abandoned true once the client has left; called on the caller's event loop
+ * @param sender see {@link BodyOptions#sender}
  */
 public record ManyRequest(
         @Nullable String contentType,
@@ -27,7 +28,8 @@ public record ManyRequest(
         String connection,
         Map<Setting, ?> lifetimes,
         Consumer<StreamName> mustWrite,
-        BooleanSupplier abandoned) {
+        BooleanSupplier abandoned,
+        @Nullable String sender) {
 
     /** True if a {@code Content-Type} header is that of {@link ManyAppends#appendShared}. */
     public static boolean isShared(@Nullable String contentType) {

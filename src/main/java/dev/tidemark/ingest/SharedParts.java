@@ -1,5 +1,6 @@
 package dev.tidemark.ingest;
 
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -44,6 +45,8 @@ final class SharedParts {
     SharedParts(byte[] body, long time, ManyRequest request, Limits limits) {
         BodyParser parser = new BodyParser(limits);
         long bytes = 0;
+        long eventBytes = 0;
+        boolean hasHeaders = false;
         int events = 0;
         for (FramedPart framed : FramedPart.all(body)) {
             Entry entry;
@@ -55,6 +58,11 @@ final class SharedParts {
             entries.add(entry);
             List<NewEvent> own = entry.part == null ? List.of() : entry.part.events();
             bytes += ManyAppends.heapBytes(own) + framed.stream().length();
+            eventBytes += NewEvent.bytes(own);
+            hasHeaders |= Headers.areIn(own);
+            if (hasHeaders) {
+                parser.checkTotal(eventBytes);
+            }
             events += own.size();
             if (events > limits.batchEventsMax()) {
                 throw Problem.tooLarge(
@@ -81,6 +89,7 @@ final class SharedParts {
             throw new Problem(
                     Problem.Kind.BAD_BODY, "events with ids are an import; send them to /v1/streams/{stream}/events");
         }
+        events = AddedHeaders.toPart(events, request.sender(), parser);
         Part part = new Part(
                 stream,
                 AppendRequest.WHOLE,
@@ -97,7 +106,7 @@ final class SharedParts {
         return new Entry(framed.stream(), part, null, hint);
     }
 
-    private static void checkSize(int size, int max, String unit) {
+    static void checkSize(long size, int max, String unit) {
         if (size > max) {
             throw Problem.tooLarge(
                     "part_" + unit,

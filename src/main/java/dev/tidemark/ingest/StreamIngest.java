@@ -127,10 +127,20 @@ public final class StreamIngest implements Ingest {
         byte[] body = format.decode(sent);
         CloudEvent cloudEvent = request.options().cloudEvent();
         String finish = request.life().finish();
+        Map<String, String> kept = request.options().kept();
+        if (kept != null && cloudEvent == null && format.form() == BodyFormat.Form.ENVELOPES) {
+            throw Problem.badParameter(
+                    "headers", "parameter 'headers' doesn't go with envelopes; give each envelope its 'headers'");
+        }
         List<NewEvent> data = cloudEvent != null
                 ? parser.parse(cloudEvent, format, body, time)
                 : finish != null && body.length == 0 ? List.of() : parser.parse(format, body, time);
-        List<NewEvent> events = request.life().around(data);
+        if (kept != null && data.isEmpty()) {
+            throw Problem.badParameter(
+                    "headers", "parameter 'headers' needs an event, because a finish takes no headers");
+        }
+        List<NewEvent> events = request.life()
+                .around(AddedHeaders.to(data, kept, request.options().sender(), parser));
         byte[] said = cloudEvent == null ? body : events.get(0).payload();
         if (events.get(0).importId() != null && !request.mayImport()) {
             throw new Problem(

@@ -3,6 +3,7 @@ package dev.tidemark.ingest;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.Producer;
@@ -250,7 +251,7 @@ final class StreamWriter {
                 throw BodyReading.storedNothing(new Problem(
                         Problem.Kind.UNSUPPORTED_TYPE,
                         "stream '" + stream.name() + "' has the content_type " + ContentType.JSON
-                                + ", and takes no event of " + Problem.quote(event.type())));
+                                + ", and takes no event of " + Problem.quote(Headers.strip(event.type()))));
             }
         }
     }
@@ -300,10 +301,7 @@ final class StreamWriter {
      * in its sender's share of memory.
      */
     private int weight(List<NewEvent> events, BodyMemory.@Nullable Share share) {
-        long bytes = 0;
-        for (NewEvent event : events) {
-            bytes += event.payload().length;
-        }
+        long bytes = NewEvent.bytes(events);
         int weight =
                 (int) Math.max(1_000L * events.size() / limits.batchEventsMax(), 1_000 * bytes / limits.bodyBytesMax());
         if (weight > LargeRequestQueue.SMALL_WEIGHT_MAX && share != null) {

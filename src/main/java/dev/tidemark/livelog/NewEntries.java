@@ -35,25 +35,32 @@ public record NewEntries(List<Event> events, List<Block> packs, long packedBefor
             return new NewEntries(events, List.of(), packedBefore);
         }
         long left = 0;
-        for (Event event : events) {
+        for (int i = 0; i < events.size(); i++) {
+            Event event = events.get(i);
             if (!BlockWriter.takes(event.payload().length, event.type(), event.extras())) {
                 return new NewEntries(events, List.of(), packedBefore);
             }
-            left += event.payload().length;
+            left += packedBytes(events, i);
         }
         List<Block> packs = new ArrayList<>(1);
         try (BlockWriter writer = BlockWriter.borrow()) {
-            for (Event event : events) {
+            for (int i = 0; i < events.size(); i++) {
                 boolean enough = writer.count() > 1 && writer.payloadBytes() >= packBytes && left > packBytes / 3;
                 if (enough || !writer.hasRoom()) {
                     packs.add(writer.finishPack());
                 }
-                writer.add(stripe, event);
-                left -= event.payload().length;
+                writer.add(stripe, events.get(i));
+                left -= packedBytes(events, i);
             }
             packs.add(writer.finishPack());
         }
         return new NewEntries(events, packs, packedBefore);
+    }
+
+    /** An event's share of {@link BlockWriter#payloadBytes}. */
+    private static int packedBytes(List<Event> events, int i) {
+        Event event = events.get(i);
+        return i > 0 && event.type().equals(events.get(i - 1).type()) ? event.payload().length : event.bytes();
     }
 
     /** Packs the events that were one pack before some of them became blanks. */

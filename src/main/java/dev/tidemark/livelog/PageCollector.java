@@ -14,7 +14,7 @@ import java.util.List;
  */
 public final class PageCollector {
     public static final int COUNT_MAX = 1_000;
-    /** Bytes of payloads after which a page ends. */
+    /** Bytes of payloads and headers after which a page ends. */
     public static final int PAGE_BYTES = 8 << 20;
     /** Factor by which each part is larger than the one before. */
     public static final int GROWTH = 8;
@@ -163,7 +163,7 @@ public final class PageCollector {
             }
             events.add(event);
             last = event.entry();
-            bytes += event.payload().length;
+            bytes += event.bytes();
             seen++;
         }
     }

@@ -1,7 +1,9 @@
 package dev.tidemark.spread;
 
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.Part;
@@ -12,6 +14,7 @@ import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Passes writes to the shard of their stream, or of a spread stream's member, wherever that is. Any event loop. */
 public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes {
@@ -54,13 +57,13 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
         Future<AppendResult> stored = route(whole.stream(), new Append<>() {
             @Override
             public Future<AppendResult> toWhole() {
-                return at(whole.stream(), 0).storePart(null, whole);
+                return send(at(whole.stream(), 0), null, whole);
             }
 
             @Override
             public Future<AppendResult> toMember(Spread spread) {
                 Part part = whole.forMemberAmong(spread.members());
-                return inMember(spread, part.member(), owner -> owner.storePart(spread.id(), part));
+                return inMember(spread, part.member(), owner -> send(owner, spread.id(), part));
             }
         });
         // An older node doesn't know the call. A retry succeeds after its upgrade.
@@ -68,6 +71,10 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
                 SpreadPorts.is(Problem.Kind.NOT_IMPLEMENTED, failure)
                         ? Problem.unavailable(Problem.Stored.NO, ((Problem) failure).detail())
                         : failure));
+    }
+
+    private static Future<AppendResult> send(WriteCalls owner, @Nullable StreamId spread, Part part) {
+        return Headers.areIn(part.events()) ? owner.storePartWithHeaders(spread, part) : owner.storePart(spread, part);
     }
 
     /**

@@ -38,6 +38,10 @@ public interface WriteCalls {
     @RunsOnce
     Future<AppendResult> storePart(@Nullable StreamId spread, Part part);
 
+    /** Like {@link #storePart}. An older node lacks this call, and so can't store headers that it would take for a content type. */
+    @RunsOnce
+    Future<AppendResult> storePartWithHeaders(@Nullable StreamId spread, Part part);
+
     Future<Void> create(StreamName name);
 
     /** See {@link dev.tidemark.stream.Streams#expire}. */

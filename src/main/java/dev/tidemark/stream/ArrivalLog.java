@@ -47,7 +47,7 @@ public final class ArrivalLog {
 
     /** Heap bytes of an event in the map of provisional events, roughly. */
     private static long weight(Event event) {
-        return 160L + event.payload().length;
+        return 160L + event.bytes();
     }
 
     /** Removes the events at or below the frontier, and returns them in id order. */

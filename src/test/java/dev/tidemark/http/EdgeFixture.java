@@ -178,7 +178,18 @@ final class EdgeFixture implements AutoCloseable {
             List<String> origins,
             int subscriberBufferBytes) {
         return new HttpOptions(
-                "127.0.0.1", 0, hosts, origins, limits, 8192, subscriberBufferBytes, false, null, timeouts, false);
+                "127.0.0.1",
+                0,
+                hosts,
+                origins,
+                limits,
+                8192,
+                subscriberBufferBytes,
+                false,
+                null,
+                timeouts,
+                false,
+                List.of());
     }
 
     static <T> T await(Future<T> future) {

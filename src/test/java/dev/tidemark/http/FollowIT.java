@@ -672,7 +672,8 @@ class FollowIT {
                 true,
                 null,
                 EdgeFixture.SHORT,
-                false);
+                false,
+                List.of());
         try (EdgeFixture compressing = new EdgeFixture(options).paused()) {
             FakeStream stream = compressing.reads.stream("s").withNumbers(100, 2_000);
             List<String> offers = List.of(

@@ -55,7 +55,8 @@ class ForwardingIT {
                             true,
                             null,
                             HttpOptions.Timeouts.DEFAULT,
-                            false),
+                            false,
+                            List.of()),
                     64L << 20,
                     1_000,
                     true)

@@ -83,7 +83,8 @@ class ManyAppendsTest {
                 "client#1",
                 Map.of(),
                 name -> {},
-                () -> abandoned);
+                () -> abandoned,
+                null);
     }
 
     private static String streams(int count) {

@@ -186,6 +186,8 @@ class ReferenceTest {
         assertEquals(
                 new TreeMap<>(Map.ofEntries(
                         Map.entry("nesting of JSON", Limits.JSON_DEPTH_MAX),
+                        Map.entry("headers of an event", Limits.HEADERS_MAX),
+                        Map.entry("bytes of an event's headers", Limits.HEADERS_BYTES_MAX),
                         Map.entry("bytes of a stream's name", Limits.STREAM_NAME_BYTES_MAX),
                         Map.entry("bytes of a content type", Limits.CONTENT_TYPE_BYTES_MAX),
                         Map.entry("bytes of the request line", HttpOptions.REQUEST_LINE_BYTES_MAX),

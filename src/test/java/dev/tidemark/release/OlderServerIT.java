@@ -24,6 +24,7 @@ import dev.tidemark.support.client.PastDays;
 import dev.tidemark.support.cluster.Patience;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -337,6 +338,71 @@ class OlderServerIT extends NewerFormatContract {
                         List.of(
                                 read.getJsonArray("events").size(),
                                 read.getJsonArray("gaps").size()));
+            }
+        }
+    }
+
+    boolean lacksOnlyHeaders() {
+        return format() == StoredFormat.HEADERS - 1;
+    }
+
+    @Test
+    @EnabledIf("lacksOnlyHeaders")
+    void placesWithHeadersAreRefusedAndStayAsTheyAre() throws Exception {
+        assertSampleIsRefused(HeadersFormatIT.SAMPLE, "copy");
+    }
+
+    @Test
+    @EnabledIf("lacksOnlyHeaders")
+    void unaskedHeadersLeaveTheDataAsThatReleaseReadsIt() throws Exception {
+        Path data = work.resolve("unasked");
+        Map<String, String> settings = Release.withTier(work.resolve("unasked-tier"));
+        List<String> reads = new ArrayList<>();
+        for (String jar : List.of(ServerProcess.jar(), jar())) {
+            try (ServerProcess server = ServerProcess.launchJar(jar, data, settings, "serve", "--port", "0")) {
+                server.awaitReady();
+                Api.Answer response = Release.append(
+                        server.api(), "s", "1", "Idempotency-Key", "k", "traceparent", "t", "ce-specversion", "1.0");
+                assertEquals(reads.isEmpty() ? 201 : 200, response.status());
+                reads.add(response.text().replace("true", "false")
+                        + server.api()
+                                .ndjson("/v1/streams/s/events?control=false")
+                                .text());
+                server.terminate();
+            }
+        }
+        assertEquals(reads.get(0), reads.get(1));
+    }
+
+    @Test
+    @EnabledIf("lacksOnlyHeaders")
+    void aMixedClusterStoresNoHeaders() throws Exception {
+        try (RedisProcess redis = RedisProcess.start();
+                ServerProcess old = node(jar(), "old", redis);
+                ServerProcess present = node(ServerProcess.jar(), "present", redis)) {
+            SOON.until(() -> serves(present, 1) && serves(old, 1));
+            for (String stream : STREAMS) {
+                assertEquals(201, present.api().append(stream, List.of("0")).status());
+                for (Api api : List.of(old.api(), present.api())) {
+                    for (Api.Answer response : List.of(
+                            HeadersFormatIT.append(api, stream, 1),
+                            api.send(api.request(Api.stream(stream) + "/events?headers=traceparent")
+                                    .header("traceparent", "t")
+                                    .POST(HttpRequest.BodyPublishers.ofString("1"))),
+                            api.send(api.many(
+                                    "",
+                                    List.of("{\"stream\":\"" + stream
+                                            + "\",\"data\":1,\"headers\":{\"a\":\"b\"}}"))))) {
+                        assertTrue(response.status() == 400 || response.text().contains("upgrade"), response::text);
+                    }
+                }
+            }
+            old.terminate();
+            SOON.until(() -> serves(present, 2));
+            for (String stream : STREAMS) {
+                assertEquals(List.of("0"), present.api().payloads(Api.stream(stream) + "/events"));
+                SOON.until(
+                        () -> HeadersFormatIT.append(present.api(), stream, 1).status() == 201);
             }
         }
     }

@@ -65,6 +65,7 @@ final class Recorder {
                 new WaitingJobsFormatIT(),
                 new ErasuresFormatIT(),
                 new PausedFormatIT(),
+                new HeadersFormatIT(),
                 new TermsFormatIT(),
                 new LongFilesFormatIT())) {
             format.pack(Files.createDirectories(work), folder.resolve(Release.FORMATS));

@@ -293,7 +293,8 @@ class FeaturesAcrossNodesTest {
                 "client",
                 Map.of(),
                 name -> {},
-                () -> false);
+                () -> false,
+                null);
         List<PartOutcome> outcomes = scene.await(
                 via.send(backend -> backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()), 500)));
         return assertInstanceOf(PartOutcome.Stored.class, outcomes.get(0)).result();

@@ -342,7 +342,8 @@ final class Writers {
                 "client#" + world.random.nextInt(9),
                 Map.of(),
                 name -> {},
-                () -> false);
+                () -> false,
+                null);
         String what = "append "
                 + parts.stream()
                         .map(part -> part.events.get(0).number + " to " + part.stream.id)

@@ -60,7 +60,7 @@ public final class Chunk {
 
     /** Bytes on the heap: the slab and the columns as allocated, used or not. */
     public long heapBytes() {
-        return columns.heapBytes() + bytesOf(blocks) + (packed == null ? 0 : packed.heapBytes);
+        return columns.heapBytes(count) + bytesOf(blocks) + (packed == null ? 0 : packed.heapBytes);
     }
 
     /** Like {@link #heapBytes}, while a reader holds the unpacked slab. */
@@ -169,6 +169,15 @@ public final class Chunk {
     int payloadBytes(int from, int to) {
         int before = from == 0 ? 0 : columns.payloadThrough[from - 1];
         return to == from ? 0 : columns.payloadThrough[to - 1] - before;
+    }
+
+    int headerBytes(int from, int to) {
+        return columns.headerBytes(to) - columns.headerBytes(from);
+    }
+
+    /** See {@link Event#bytes}. */
+    public int eventBytes(int i) {
+        return payloadLength(i) + headerBytes(i, i + 1);
     }
 
     /** A copy of the payload. */

@@ -4,6 +4,7 @@ import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.EventExtras;
 import dev.tidemark.event.EventJson;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -85,7 +86,7 @@ public final class ChunkBuilder {
 
     /** Bytes on the heap, unused room included. */
     public long heapBytes() {
-        return columns.heapBytes() + Chunk.bytesOf(blocks);
+        return columns.heapBytes(count) + Chunk.bytesOf(blocks);
     }
 
     /** Keeps a block that begins with the last event; see {@link Chunk#blocks}. */
@@ -231,11 +232,13 @@ public final class ChunkBuilder {
             @Nullable EventExtras extras,
             int slabBytes) {
         checkOrder(id, entry);
+        int headerBytes = Headers.bytes(type);
         makeRoom(
                 (stripe == columns.stripe ? 0 : Columns.STRIPES)
                         | (entry.equals(id) ? 0 : Columns.ENTRY)
                         | (time == Event.NO_TIME ? 0 : Columns.TIME)
                         | (type.equals(ContentType.JSON) ? 0 : Columns.TYPE)
+                        | (headerBytes == 0 ? 0 : Columns.HEADERS)
                         | (extras == null ? 0 : Columns.EXTRAS),
                 slabBytes);
         Columns to = columns;
@@ -254,6 +257,9 @@ public final class ChunkBuilder {
         }
         if (to.type != null) {
             to.type[count] = type;
+        }
+        if (to.headersThrough != null) {
+            to.headersThrough[count] = to.headerBytes(count) + headerBytes;
         }
         if (to.extras != null) {
             to.extras[count] = extras;

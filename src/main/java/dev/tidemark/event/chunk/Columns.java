@@ -19,7 +19,7 @@ final class Columns {
     private static final long FIXED_BYTES = 360;
     /** Bytes in each row of the columns that are always there. */
     private static final long ROW_BYTES = 3 * Long.BYTES + 4 * Integer.BYTES + 1;
-    /** Size of a reference and a text of its own. */
+    /** Size of a reference and a text of its own, without headers. */
     private static final long TYPE_BYTES = 72;
 
     private static final long EXTRAS_BYTES = 64;
@@ -30,6 +30,7 @@ final class Columns {
     static final int TIME = 4;
     static final int TYPE = 8;
     static final int EXTRAS = 16;
+    static final int HEADERS = 32;
 
     private static final @Nullable String[] NO_TYPES = {};
     private static final @Nullable EventExtras[] NO_EXTRAS = {};
@@ -58,6 +59,9 @@ final class Columns {
     /** Payload bytes of the event and of all before it, so that those of a row of events are known at once. */
     final int[] payloadThrough;
 
+    /** Like {@link #payloadThrough}, for headers; null if no event has any. */
+    final int @Nullable [] headersThrough;
+
     final int[] jsonStart;
     final int[] jsonLength;
     final byte[] slab;
@@ -80,6 +84,7 @@ final class Columns {
         time = null;
         type = null;
         extras = null;
+        headersThrough = null;
         flags = events == 0 ? NO_BYTES : new byte[events];
         payloadStart = events == 0 ? NO_INTS : new int[events];
         payloadThrough = events == 0 ? NO_INTS : new int[events];
@@ -104,6 +109,7 @@ final class Columns {
         time = (wanted & TIME) == 0 ? null : resized(from.time, events);
         type = (wanted & TYPE) == 0 ? null : Arrays.copyOf(from.type == null ? NO_TYPES : from.type, events);
         extras = (wanted & EXTRAS) == 0 ? null : Arrays.copyOf(from.extras == null ? NO_EXTRAS : from.extras, events);
+        headersThrough = (wanted & HEADERS) == 0 ? null : resized(from.headersThrough, events, 0);
         flags = isSame ? from.flags : Arrays.copyOf(from.flags, events);
         payloadStart = isSame ? from.payloadStart : Arrays.copyOf(from.payloadStart, events);
         payloadThrough = isSame ? from.payloadThrough : Arrays.copyOf(from.payloadThrough, events);
@@ -133,13 +139,19 @@ final class Columns {
         return column;
     }
 
+    /** Bytes of the headers of the first events. */
+    int headerBytes(int count) {
+        return headersThrough == null || count == 0 ? 0 : headersThrough[count - 1];
+    }
+
     /** Bytes of the arrays on the heap, filled or not, without {@link #stripes}. An estimate if rows refer to other objects. */
-    long heapBytes() {
+    long heapBytes(int count) {
         long row = ROW_BYTES;
         row += entryMs == null ? 0 : 2 * Long.BYTES;
         row += time == null ? 0 : Long.BYTES;
         row += type == null ? 0 : TYPE_BYTES;
         row += extras == null ? 0 : EXTRAS_BYTES;
-        return FIXED_BYTES + row * ms.length + slab.length;
+        row += headersThrough == null ? 0 : Integer.BYTES;
+        return FIXED_BYTES + row * ms.length + slab.length + headerBytes(count);
     }
 }

@@ -31,16 +31,18 @@ public final class Pinned {
 
     /** The same events, slice for slice. They are copied if that frees a fifth of what they pin. Slices must be in id order. */
     public static List<Slice> compact(List<Slice> slices) {
+        long headerBytes = 0;
         long slabBytes = 0;
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
+            headerBytes += chunk.headerBytes(slice.from(), slice.to());
             for (int i = slice.from(); i < slice.to(); i++) {
                 slabBytes +=
                         chunk.jsonLength(i) + (chunk.payloadStart(i) < chunk.jsonStart(i) ? chunk.payloadLength(i) : 0);
             }
         }
         int count = Slice.count(slices);
-        if (bytes(slices) <= (slabBytes + (long) ROW_BYTES * count) / 4 * 5 + WASTE_BYTES_MIN) {
+        if (bytes(slices) <= (slabBytes + headerBytes + (long) ROW_BYTES * count) / 4 * 5 + WASTE_BYTES_MIN) {
             return slices;
         }
         ChunkBuilder builder =

@@ -44,9 +44,9 @@ public record Slice(Chunk chunk, int from, int to) {
         return bytes;
     }
 
-    /** Bytes of the events' payloads. */
+    /** Bytes of the events' payloads, with their headers. */
     public long payloadBytes() {
-        return chunk.payloadBytes(from, to);
+        return (long) chunk.payloadBytes(from, to) + chunk.headerBytes(from, to);
     }
 
     /** The part above {@code position}. */

@@ -2,6 +2,7 @@ package dev.tidemark.http.durable;
 
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
@@ -161,7 +162,7 @@ final class Reader {
         if (isJson && !ContentType.isJson(eventType)) {
             Problem problem = new Problem(
                     Problem.Kind.CONFLICT,
-                    "the next event of stream '" + stream.name() + "' is " + Problem.quote(eventType)
+                    "the next event of stream '" + stream.name() + "' is " + Problem.quote(Headers.strip(eventType))
                             + ", and a stream without a content_type is read as JSON; use /v1/streams, or skip it with "
                             + DurableHeaders.RESUME_OFFSET);
             obstacle = new Obstacle(problem, offset.movedTo(chunk.position(i)));

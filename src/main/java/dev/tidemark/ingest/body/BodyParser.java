@@ -139,6 +139,7 @@ public final class BodyParser {
         private final Set<Integer> refusedLines = new LinkedHashSet<>();
         private @Nullable Problem refused;
         private int line = 1;
+        private long bytes;
         /** Index up to which the line feeds are counted in {@link #line}. */
         private int counted;
 
@@ -226,7 +227,9 @@ public final class BodyParser {
             checkRoom(events, line);
             try {
                 NewEvent event = envelopes == null ? plain(start, end) : envelopes.read(start, end, line);
-                checkSize(event.payload().length, line);
+                checkSize(event.bytes(), line);
+                bytes += event.bytes();
+                checkTotal(bytes);
                 if (streams != null && envelopes != null) {
                     StreamLines lines = linesOf(envelopes, streams);
                     checkOpen(lines.events(), start);
@@ -238,7 +241,7 @@ public final class BodyParser {
                 events.add(event);
             } catch (Problem e) {
                 if (e.kind() != Problem.Kind.TIME_REFUSED) {
-                    throw e;
+                    throw e.fields().containsKey("line") ? e : onLine(e, line);
                 }
                 refused = refused == null ? e : refused;
                 if (refusedLines.size() < REFUSED_LINES_MAX) {
@@ -286,7 +289,20 @@ public final class BodyParser {
         }
     }
 
-    private void checkSize(int length, int line) {
+    /** The same problem, naming a line of the body. */
+    public static Problem onLine(Problem problem, int line) {
+        return problem.saying("line " + line + ": " + problem.detail()).with("line", line);
+    }
+
+    /** Checks the {@link NewEvent#bytes()} of all events of a request. Only headers can make them more than the body has. */
+    public void checkTotal(long bytes) {
+        if (bytes > limits.bodyBytesMax()) {
+            throw bodyTooLarge(limits.bodyBytesMax(), "the body, with the headers of each event,");
+        }
+    }
+
+    /** Checks the {@link NewEvent#bytes()} of one event. */
+    public void checkSize(int length, int line) {
         if (length > limits.eventBytesMax()) {
             throw eventTooLarge("the event on line " + line, length).with("line", line);
         }

@@ -107,7 +107,7 @@ public final class PendingAppend {
         this.promise = promise;
         long sum = 0;
         for (NewEvent event : events) {
-            sum += event.payload().length;
+            sum += event.bytes();
         }
         this.bytes = sum;
     }

@@ -58,7 +58,7 @@ public final class EntryDecoder {
         Position id = entryId(entry);
         Event event = decode(entry);
         if (event != null) {
-            return new PageCollector.Entry(id, List.of(event), "", event.payload().length);
+            return new PageCollector.Entry(id, List.of(event), "", event.bytes());
         }
         try {
             Position exact = read(entry);

@@ -187,7 +187,7 @@ public final class ReverseRead implements PagedRead {
         });
     }
 
-    /** An event's id, and the size of its payload. */
+    /** An event's id, and the size of its payload and headers. */
     private record Sized(Position id, int bytes) {}
 
     /** Lists a stripe's newest unread events, from memory and the live log. */
@@ -195,7 +195,7 @@ public final class ReverseRead implements PagedRead {
         List<Sized> events = new ArrayList<>();
         for (Slice slice : memory.before(before, lowest.next(), count, Long.MAX_VALUE)) {
             for (int i = slice.from(); i < slice.to(); i++) {
-                events.add(new Sized(slice.chunk().position(i), slice.chunk().payloadLength(i)));
+                events.add(new Sized(slice.chunk().position(i), slice.chunk().eventBytes(i)));
             }
         }
         if (events.size() >= count || memory.covers(lowest)) {
@@ -203,7 +203,7 @@ public final class ReverseRead implements PagedRead {
         }
         Position bound = Position.min(before, memory.floor().next());
         return source.liveReverse(stripe, bound, lowest.next(), count).map(page -> {
-            page.events().forEach(event -> events.add(new Sized(event.id(), event.payload().length)));
+            page.events().forEach(event -> events.add(new Sized(event.id(), event.bytes())));
             return events;
         });
     }

@@ -47,6 +47,14 @@ public record ConfigurationKey<T>(String name, ValueForm<T> form, String default
     /** Host names by which clients may call, besides the loopback names and the listen address. */
     public static final ConfigurationKey<List<String>> HTTP_HOSTS =
             key("http.hosts", ValueForm.list("[A-Za-z0-9._:\\[\\]-]{1,260}", "a host or host:port"), "");
+    /** Request headers that an append may store. Credentials can't be among them, nor the headers that a node replaces when it forwards a request. */
+    public static final ConfigurationKey<List<String>> HTTP_EVENT_HEADERS = key(
+            "http.event_headers",
+            ValueForm.list(
+                    "(?i)(?!(authorization|proxy-authorization|cookie|data|tidemark-.*|host|origin|sec-fetch-site|expect|upgrade"
+                            + "|content-length|connection|keep-alive|transfer-encoding|te|trailer)$)[a-z0-9][a-z0-9._-]{0,63}",
+                    "the name of a header, other than authorization, proxy-authorization, cookie, data, tidemark-*, host, origin, sec-fetch-site and those of HTTP's framing"),
+            "traceparent,tracestate");
     /** Origins of pages that may call from a browser (CORS and WebSocket), besides our own. */
     public static final ConfigurationKey<List<String>> HTTP_ALLOWED_ORIGINS = key(
             "http.allowed_origins",

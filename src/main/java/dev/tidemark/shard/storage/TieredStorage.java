@@ -59,7 +59,7 @@ public class TieredStorage extends DiskStorage {
 
     /**
      * The newest stored format that a journal's record needs, which the uploader asks for. Only journals are watched
-     * for this, because no other record can need a format above {@code StoredFormat.STREAMS}.
+     * for this, because no other record can need a format above {@code StoredFormat.ofStreamsIn}.
      */
     private final AtomicInteger recordsFormat = new AtomicInteger(1);
 

@@ -364,7 +364,12 @@ public final class Backup {
     private void put(BackupFolder known, String name, String record) throws IOException {
         Path file = Files.createTempFile("tidemark", ".json");
         try {
-            FormatMark.admit(store, FormatMark.neededFor(record), file);
+            int format = FormatMark.neededFor(record);
+            if (format >= StoredFormat.HEADERS && store instanceof MemberStore part) {
+                // Only a member's record shows its headers, and a restore takes the format from the top of the backup.
+                FormatMark.admit(part.backup(), format, file);
+            }
+            FormatMark.admit(store, format, file);
             Files.writeString(file, record);
             store.put(name, file);
             known.record = new ObjectStore.Stored(name, Files.size(file));

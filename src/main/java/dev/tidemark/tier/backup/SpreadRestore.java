@@ -43,6 +43,9 @@ final class SpreadRestore {
     private long lost;
     private Erasure erasure = Erasure.NONE;
 
+    /** The newest format that the events of a member need. */
+    private int eventsFormat;
+
     /**
      * @param root the directory of the new archives
      * @param limits keeps or drops the age limits of a member's record
@@ -84,6 +87,7 @@ final class SpreadRestore {
             new StreamRecords(folder).create(whole);
         } else {
             erasure = erasure.and(backed.erasure());
+            eventsFormat = Math.max(eventsFormat, backed.eventsFormat());
         }
         Archive archives = new Archive(folder, Restore.LIMITS, () -> 0);
         opened.add(archives);
@@ -115,6 +119,7 @@ final class SpreadRestore {
         StreamRecord record = new StreamRecord(
                         whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null)
                 .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
+                .withEventsFormat(eventsFormat)
                 .with(erasure);
         StreamRecord.Life life = whole.life();
         record = life == null ? record : record.with(life);

@@ -9,6 +9,7 @@ import dev.tidemark.archive.FileRule;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
@@ -562,10 +563,12 @@ class TierObjects {
             // The store must have the marker of a format before any object in that format. Take the highest that
             // applies. Compressed blocks need one. So do blanks, whose format the stream's record shows. The shared
             // queue needs that of its own record, and that of the young streams in it, which may have risen since the
-            // record was stored.
+            // record was stored. Any stream may have got its first headers since then.
             boolean isQueue = StreamObjects.isOfQueue(objects.folder());
             int ofRecord = range.stamp() > 0 || isQueue ? FormatMark.neededFor(recordOf(archive)) : 1;
-            writer.admit(Math.max(Math.max(packer.format(), ofRecord), isQueue ? youngFormat.getAsInt() : 1));
+            int ofStreams = youngFormat.getAsInt();
+            writer.admit(Math.max(
+                    Math.max(packer.format(), ofRecord), isQueue || ofStreams >= StoredFormat.HEADERS ? ofStreams : 1));
             metrics.addSendingBytes(stored.bytes());
             try {
                 writer.put(stored.name(), file);

@@ -369,9 +369,8 @@ public final class TierSync {
 
         @Override
         public int format() {
-            // The data directory's format is an upper bound for its streams. Formats above StoredFormat.STREAMS may be
-            // due to other features, such as groups, so those count only if a stream's record needs them.
-            return Math.max(Math.min(data.format(), StoredFormat.STREAMS), shard.recordsFormat());
+            // The data directory's format is an upper bound for its streams. A journal may need a newer one.
+            return Math.max(StoredFormat.ofStreamsIn(data.format()), shard.recordsFormat());
         }
 
         @Override
