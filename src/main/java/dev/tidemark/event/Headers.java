@@ -118,8 +118,9 @@ public final class Headers {
         if (headers.put(name(name), value) != null) {
             throw refusal(name, "is repeated");
         }
-        if (value.codePoints()
-                .anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
+        if (!isPrintableAscii(value)
+                && value.codePoints()
+                        .anyMatch(c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE)) {
             throw refusal(name, "has a control character, or half of a surrogate pair, in its value");
         }
         if (headers.size() > Limits.HEADERS_MAX) {
@@ -198,6 +199,14 @@ public final class Headers {
         } catch (Problem | MalformedBody foreign) {
             return false;
         }
+    }
+
+    private static boolean isPrintableAscii(String text) {
+        int i = 0;
+        while (i < text.length() && text.charAt(i) >= ' ' && text.charAt(i) <= '~') {
+            i++;
+        }
+        return i == text.length();
     }
 
     private static String text(JsonScanner scanner, int from, int to) {

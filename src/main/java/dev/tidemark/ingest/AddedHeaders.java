@@ -62,7 +62,7 @@ final class AddedHeaders {
     }
 
     private static String typeOf(NewEvent event, @Nullable Map<String, String> kept, @Nullable String sender) {
-        if (kept == null && Headers.value(event.type(), Headers.SENDER) == null) {
+        if (kept == null && !event.type().contains(Headers.SENDER)) {
             return event.type();
         }
         SortedMap<String, String> headers = Headers.split(event.type());

@@ -107,8 +107,7 @@ class HeaderStorageIT {
     @Test
     void aConstantHeaderAddsAtMostAByteToAnArchivedEvent() throws IOException {
         List<String> flights = Sample.lines(Sample.flights(work)).subList(0, 10_000);
-        try (ServerProcess server =
-                ServerProcess.start(work.resolve("data"), Map.of("TIDEMARK_ARCHIVE_YOUNG_BYTES", "off"))) {
+        try (ServerProcess server = ServerProcess.start(work.resolve("data"))) {
             Api api = server.api();
             double[] bytes = new double[2];
             for (int i = 0; i < 2; i++) {

@@ -15,7 +15,9 @@ import dev.tidemark.support.client.Api;
 import io.vertx.core.MultiMap;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -227,11 +229,19 @@ class HeaderWritesIT {
     }
 
     @Test
-    void durableStreamsNeitherWriteNorShowHeaders() {
+    void durableStreamsNeitherWriteNorShowHeaders() throws Exception {
         expect(201, "", post("streams/durable/events", ENVELOPES, "{'headers':{'a':'b'},'data':1}"));
-        expect(204, "", post("stream/durable", JSON, "2", "traceparent", "t"));
+        HttpClient http = HttpClient.newHttpClient();
+        HttpRequest append = request("stream/durable?headers=traceparent")
+                .headers("Content-Type", JSON, "traceparent", "t")
+                .POST(HttpRequest.BodyPublishers.ofString("2"))
+                .build();
         assertEquals(
-                "[1,2]", server.api().send(request("stream/durable?offset=-1")).text());
+                204, http.send(append, HttpResponse.BodyHandlers.discarding()).statusCode());
+        assertEquals(
+                "[1,2]",
+                http.send(request("stream/durable?offset=-1").build(), HttpResponse.BodyHandlers.ofString())
+                        .body());
         assertEquals(List.of("{'a':'b'}", "null"), stored("durable"));
     }
 
