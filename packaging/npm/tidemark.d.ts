@@ -9,6 +9,8 @@ export interface TidemarkEvent<T = any> {
   time?: number;
   /** Missing if it is `application/json`. */
   content_type?: string;
+  /** Names are in lower case. Missing if the event has none. */
+  headers?: Record<string, string>;
   /** The event may still get another place in the order. */
   provisional?: true;
   /** The event came after its time was final. */
@@ -192,6 +194,8 @@ export interface AppendOptions extends ServerOptions {
   expireAfter?: string | null;
   /** Stores each value's bytes with this type, instead of its JSON. A value is a string, an `ArrayBuffer`, a view of one, or for `append` a `Blob`. */
   contentType?: string | null;
+  /** Stores these headers with each event. The server fills in an empty `tidemark-sender`. The value can't be a `Blob` then. */
+  eventHeaders?: Record<string, string | undefined> | null;
   /** Appends only if this cursor or id is that of the stream's last event. Otherwise rejects with status 412. */
   ifMatch?: string | null;
   /** Appends only if the stream has no events. Otherwise rejects with status 412. */
@@ -229,6 +233,7 @@ export interface Envelope {
   /** Finishes the stream with this reason. No envelope of that stream may follow. */
   finish?: string;
   content_type?: string;
+  headers?: Record<string, string | undefined> | null;
   /** The time that the event claims. */
   time?: Date | string | number | null;
 }

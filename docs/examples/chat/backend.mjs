@@ -1,4 +1,4 @@
-// Serves the page, signs its tokens, and appends its messages. It believes the name in the URL: put your login in its place.
+// Serves the page, signs its tokens, and erases messages. It believes the name in the URL: put your login in its place.
 import { sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -27,19 +27,16 @@ const prefixesOf = user => (user === 'visitor' ? ['chat/7/', 'chat/9/'] : ['chat
 async function respond(request) {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://backend');
   const user = searchParams.get('user') ?? 'guest';
-  if (pathname === '/token') return tokenFor(user, prefixesOf(user).map(prefix => `read:${prefix}`).join(' '));
+  if (pathname === '/token') return tokenFor(user, prefixesOf(user).map(prefix => `read+write:${prefix}`).join(' '));
   if (request.method === 'GET') return readFileSync(new URL('chat.html', import.meta.url));
-  const { room, text, id } = /** @type {{ room: string, text?: string, id: string }} */ (await json(request));
-  const mayEnter = prefixesOf(user).some(prefix => `${room}/`.startsWith(prefix));
-  if (!rooms.includes(room) || !mayEnter) throw new Error('no such room');
-  if (pathname === '/say') return (await append(`${room}/messages`, { user, text }, server)).last;
-  if (pathname === '/edit') return (await append(`${room}/edits`, { id, user, text }, server)).last;
-  if (pathname === '/type') return (await append(`${room}/typing`, { user }, server)).last;
+  const { room, id } = /** @type {{ room: string, id: string }} */ (await json(request));
+  if (!rooms.includes(room)) throw new Error('no such room');
   if (pathname !== '/erase' || user !== 'moderator') throw new Error('not allowed');
   await erase(`${room}/messages`, id, server);
   const edits = read(`${room}/edits`, { ...server, filter: `@.id == ${JSON.stringify(id)}`, onGap: console.warn });
   for await (const edit of edits) await erase(`${room}/edits`, edit.id, server);
-  return (await append(`${room}/erased`, { id }, server)).last;
+  const asModerator = { ...server, token: tokenFor(user, 'write:chat/'), eventHeaders: { 'tidemark-sender': '' } };
+  return (await append(`${room}/erased`, { id }, asModerator)).last;
 }
 
 createServer((request, response) => respond(request).then(

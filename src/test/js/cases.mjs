@@ -1102,3 +1102,24 @@ export async function aPathAsUrlIsThatOfThePage({ tail }, stream) {
   await replacing(globalThis, 'fetch', noting, () => tail(stream, 1, { url: '/tm' }));
   same(asked, `${location.origin}/tm/v1/streams/${stream}/tail?n=1`);
 }
+
+export async function callsWithAnyHeadersShareRequests({ append, appendAll, appendMany, read, tail }, stream, { direct }) {
+  const options = { ...direct, useFetch: true };
+  const headers = numbers(50).map(n => (n % 3 ? { n: `${n}` } : undefined));
+  let requests = 0;
+  const counting = (fetch, ...what) => ++requests && fetch(...what);
+  await replacing(globalThis, 'fetch', counting, () => Promise.all(headers.map((eventHeaders, n) => appendAll(stream, [n, n], { ...options, eventHeaders }))));
+  same(requests, 2);
+  same((await tail(stream, 100, direct)).events.map(event => [event.data, event.headers]), headers.flatMap((own, n) => [[n, own], [n, own]]));
+
+  const eventHeaders = { a: 'b' };
+  await append(stream, ' [\n1]\n', { ...direct, eventHeaders, contentType: 'application/json' });
+  await appendMany([{ stream, text: '', headers: eventHeaders }], direct);
+  same((await all(read(stream, direct))).slice(-2).map(event => [event.raw, event.headers]), [[' [\n1]\n', eventHeaders], ['', eventHeaders]]);
+  for (const bad of [{ eventHeaders: new Map([['a', 'b']]) }, { eventHeaders: { data: '' } }, { eventHeaders, contentType: 'application/x-ndjson' }]) {
+    same((await failureOf(append(stream, '1', { ...direct, ...bad }))).stored, 'no');
+  }
+
+  const large = () => append(stream, 1, { ...direct, eventHeaders: { a: 'x'.repeat(4000) }, maxQueuedBytes: 6000 });
+  same(kindOf((await Promise.all([large(), failureOf(large())]))[1]), 'queue_full');
+}

@@ -30,14 +30,14 @@ const commands = {
   async append({ stream, events, expire_after: expireAfter, if_match: ifMatch, strict, gate, gate_at: gateAt }, server) {
     const options = { ...server, expireAfter, ifMatch, sameStream: strict, deadlineMs: 60_000 };
     const calls = [];
-    for (const { data, base64 } of events) {
+    for (const { data, base64, headers: eventHeaders } of events) {
       if (calls.length === gateAt) {
         await Promise.all(calls);
         print({ waiting: true });
         await waitAt(gate);
       }
-      if (base64 === undefined) calls.push(client.append(stream, data, options));
-      else calls.push(client.append(stream, Buffer.from(base64, 'base64'), { ...options, contentType: 'application/octet-stream' }));
+      if (base64 === undefined) calls.push(client.append(stream, data, { ...options, eventHeaders }));
+      else calls.push(client.append(stream, Buffer.from(base64, 'base64'), { ...options, eventHeaders, contentType: 'application/octet-stream' }));
     }
     await Promise.allSettled(calls);
     await Promise.all(calls);

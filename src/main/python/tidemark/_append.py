@@ -2,7 +2,7 @@
 
 import functools
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import NamedTuple, Protocol, TypedDict
 
@@ -22,6 +22,7 @@ class WriteOptions(TypedDict, total=False):
 
 class AppendOptions(WriteOptions, total=False):
     content_type: str | None
+    headers: Mapping[str, str] | None
     finish: str | bool | None
 
 
@@ -75,7 +76,7 @@ class Append:
         self.stream = stream
         self.path = _events_path(stream)
         self.count = len(values)
-        self.media_type, self.body = encode(values, options.get("content_type"), stream)
+        self.media_type, self.body = encode(values, options.get("content_type"), stream, options.get("headers"))
         self.weight = len(self.body) + CALL_OVERHEAD_BYTES
         self.called_s = time.monotonic()
         self.awaited = False
@@ -83,7 +84,7 @@ class Append:
         """A caller that blocks puts a list here, and logs its entries when nobody waits for that caller any more."""
 
     def goes_with(self, other: "Append") -> bool:
-        return self.terms == other.terms and self.media_type == other.media_type and not self.terms.alone
+        return self.terms == other.terms and not self.terms.alone
 
 
 @functools.lru_cache(10_000)

@@ -12,7 +12,7 @@ from ._errors import StreamReplaced, TidemarkError, error_of, is_timeout, no_ack
 from ._network import is_too_slow, try_s
 from ._runtime import Request, Watch
 from ._values import Appended
-from ._wire import PARTS, Json, cursor_at, generation_of, json_of
+from ._wire import ENVELOPES, PARTS, Json, as_envelopes, cursor_at, generation_of, json_of
 
 BATCH_EVENTS_MAX = 1000
 BATCH_BYTES_MAX = 256 << 10
@@ -79,7 +79,7 @@ class Batch:
     def __init__(self, lane: Lane, calls: list[Append], producer: Producer, connection: Connection) -> None:
         self.lane = lane
         self.calls = calls
-        self.body = b"\n".join([call.body for call in calls])
+        self.media_type, self.body = _joined(calls)
         self.in_doubt = False
         self.failure: TidemarkError | None = None
         self.due_s = 0.0
@@ -100,7 +100,7 @@ class Batch:
         ended = [] if self.in_doubt else [call for call in self.calls if call.outcome.done()]
         if ended:
             self.calls = [call for call in self.calls if not call.outcome.done()]
-            self.body = b"\n".join([call.body for call in self.calls])
+            self.media_type, self.body = _joined(self.calls)
             self._epoch = next(self._producer.epochs)
         return ended
 
@@ -112,14 +112,14 @@ class Batch:
         if self.failure and self._backoff.has_overslept():
             raise self.failure
         headers = {"Idempotency-Key": self._key} if self._key else self._producer.headers(self._epoch)
-        headers["Content-Type"] = first.media_type
+        headers["Content-Type"] = self.media_type
         headers.update(first.terms.conditions)
         limit_s = try_s(len(self.body), self._timeouts)
         return Request("POST", first.path + _query([self]), headers, self.body, watch, limit_s)
 
     def part(self) -> bytes:
         head = b'{"stream":%b,"producer":"%b","epoch":%d,"seq":0,"content_type":"%b","bytes":%d}\n'
-        name, media_type = self._producer.name.encode(), self.calls[0].media_type.encode()
+        name, media_type = self._producer.name.encode(), self.media_type.encode()
         return head % (json_of(self.lane.stream), name, self._epoch, media_type, len(self.body)) + self.body + b"\n"
 
     def note(self, response: Json | Exception, is_final: bool) -> Outcomes:
@@ -194,6 +194,13 @@ class Batch:
 
     def _replacement(self) -> str:
         return f"stream {self.lane.stream!r} has expired or was deleted; the new one lacks the earlier events"
+
+
+def _joined(calls: list[Append]) -> tuple[str, bytes]:
+    """The media type and the body: plain lines, unless a call needs envelopes."""
+    if len(calls) == 1 or len({call.media_type for call in calls}) == 1:
+        return calls[0].media_type, b"\n".join([call.body for call in calls])
+    return ENVELOPES, b"\n".join([as_envelopes(call.media_type, call.body) for call in calls])
 
 
 def doubtful(error: TidemarkError) -> TidemarkError:

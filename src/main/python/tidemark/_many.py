@@ -23,6 +23,7 @@ Events = Mapping[str, Iterable[object]]
 
 class ManyOptions(TypedDict, total=False):
     content_type: str | None
+    headers: Mapping[str, str] | None
     expire_after: str | timedelta | None
     finish_after_idle: str | timedelta | None
 
@@ -38,7 +39,7 @@ class Parts:
             if not isinstance(stream, str) or isinstance(values, (str, Mapping, *BYTES)):
                 raise TypeError(f"append_many takes a name and a list of values for each stream, unlike for {stream!r}")
         lists = {stream: listed(values, "append_many") for stream, values in events.items()}
-        self.open = encode_parts(lists, options.get("content_type"))
+        self.open = encode_parts(lists, options.get("content_type"), options.get("headers"))
         if not self.open:
             raise ValueError("there is nothing to append")
         self.streams = list(self.open)

@@ -1,10 +1,26 @@
 """The results of calls."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NoReturn
 
 if TYPE_CHECKING:
     from ._errors import TidemarkError
+
+
+class Headers(dict[str, str]):
+    """Read-only. Unlike a `MappingProxyType`, it lets an event pass `pickle`, `asdict` and `json`."""
+
+    def _refuse(self, *_: object, **__: object) -> NoReturn:
+        raise TypeError("an event's headers are read-only; copy them with dict()")
+
+    __setitem__ = __delitem__ = __ior__ = clear = pop = popitem = setdefault = update = _refuse
+
+    def __reduce__(self) -> tuple[type, tuple[dict[str, str]]]:
+        return Headers, (dict(self),)
+
+
+_NO_HEADERS = Headers()
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +45,8 @@ class Event:
     """The exact text of JSON or of a `str`, and None for `bytes`. A `float` in `data` keeps only about 16 digits."""
     erased: bool = field(default=False, repr=False)
     """True for the blank of an erased event."""
+    headers: Mapping[str, str] = field(default_factory=lambda: _NO_HEADERS, init=False, compare=False, repr=False)
+    """Read-only, with names in lower case."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,7 +14,7 @@ from urllib.parse import quote
 from uuid import UUID
 
 from ._errors import TidemarkError
-from ._values import Event, Gap
+from ._values import Event, Gap, Headers
 
 Json = dict[str, Any]
 
@@ -95,20 +95,31 @@ def listed(values: Iterable[object], call: str) -> list[object]:
     return list(values)
 
 
-def encode(values: Sequence[object], content_type: str | None, stream: str = "") -> tuple[str, bytes]:
+def encode(
+    values: Sequence[object], content_type: str | None, stream: str = "", headers: Mapping[str, str] | None = None
+) -> tuple[str, bytes]:
     """The media type and the body of an append."""
-    plain = content_type is None and not any(isinstance(value, BYTES) for value in values)
-    lines = values if plain else [_envelope(value, content_type) for value in values]
+    member = None if headers is None else _headers_member(headers)
+    plain = content_type is None and not member and not any(isinstance(value, BYTES) for value in values)
+    lines = values if plain else [_envelope(value, content_type, member) for value in values]
     return NDJSON if plain else ENVELOPES, _body(lines, {stream: lines})
 
 
-def encode_parts(events: Mapping[str, Iterable[object]], content_type: str | None) -> dict[str, bytes]:
+def as_envelopes(media_type: str, body: bytes) -> bytes:
+    """A result of `encode` in the form that can join envelopes."""
+    return body if media_type == ENVELOPES else b'{"data":%b}' % body.replace(b"\n", b'}\n{"data":')
+
+
+def encode_parts(
+    events: Mapping[str, Iterable[object]], content_type: str | None, headers: Mapping[str, str] | None = None
+) -> dict[str, bytes]:
     """The lines of each stream that has events, for a request for many."""
+    member = None if headers is None else _headers_member(headers)
     parts = {
         stream: [
             {"stream": stream, "data": value}
-            if content_type is None and not isinstance(value, BYTES)
-            else {"stream": stream} | _envelope(value, content_type)
+            if content_type is None and not member and not isinstance(value, BYTES)
+            else {"stream": stream} | _envelope(value, content_type, member)
             for value in values
         ]
         for stream, values in events.items()
@@ -143,7 +154,16 @@ def _lines(values: Sequence[object]) -> str:
     return _json(marked)[1:-1].replace(f',"{mark}",', "\n")
 
 
-def _envelope(value: object, content_type: str | None) -> Json:
+def _headers_member(headers: Mapping[str, str]) -> Json | None:
+    """The server checks names and limits."""
+    if not isinstance(headers, Mapping) or not all(isinstance(text, str) for pair in headers.items() for text in pair):
+        raise TypeError('headers must map each str to a str, as in {"type": "paid"}')
+    return {"headers": dict(headers)} if headers else None
+
+
+def _envelope(value: object, content_type: str | None, member: Json | None = None) -> Json:
+    if member:
+        return member | _envelope(value, content_type)
     if content_type is not None and isinstance(value, str):
         value = value.encode()
     if isinstance(value, BYTES):
@@ -223,7 +243,7 @@ class MessageParser:
 
 def event_of(message: Json) -> Event:
     data = base64.b64decode(message["base64"]) if "base64" in message else message.get("text", message.get("data"))
-    return Event(
+    event = Event(
         id=message["id"],
         cursor=message["cursor"],
         data=data,
@@ -236,6 +256,9 @@ def event_of(message: Json) -> Event:
         erased=message.get("erased", False),
         raw=message.get("raw", message.get("text")),
     )
+    if "headers" in message:
+        object.__setattr__(event, "headers", Headers(message["headers"]))
+    return event
 
 
 def gap_of(message: Json) -> Gap:

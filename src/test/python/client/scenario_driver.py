@@ -27,6 +27,8 @@ def show(event, brief=False):
     payload = (
         {"base64": base64.b64encode(event.data).decode()} if isinstance(event.data, bytes) else {"data": event.data}
     )
+    if event.headers:
+        payload["headers"] = event.headers
     say(id=event.id, cursor=event.cursor, deliveries=event.deliveries, **({} if brief else payload))
 
 
@@ -54,9 +56,11 @@ async def items(iterator):
 
 async def append(client, command, events):
     options = {name: command.get(name) for name in ("if_match", "expire_after")}
+    options["fail_if_replaced"] = command.get("strict")
     values = [base64.b64decode(event["base64"]) if "base64" in event else event["data"] for event in events]
     calls = [
-        client.append(command["stream"], value, fail_if_replaced=command.get("strict"), **options) for value in values
+        client.append(command["stream"], value, headers=event.get("headers"), **options)
+        for value, event in zip(values, events, strict=True)
     ]
     await asyncio.gather(*map(result, calls))
 

@@ -2,19 +2,19 @@
 import { asError, Call } from './calls.js';
 import { laneOf } from './lanes.js';
 import { checkTimeLimit, refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
-import { payloadOfAll, payloadOfOne } from './payloads.js';
+import { payloadOfAll, payloadOfOne, checkedHeaders } from './payloads.js';
 import { unusable } from './problems.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
-  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch'];
+  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch', 'eventHeaders'];
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
   return store(stream, given, options => {
     warnOfUnknown('append', options, APPEND_OPTIONS);
-    return payloadOfOne(value, options.contentType, options.finish !== undefined);
+    return payloadOfOne(value, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
   });
 }
 
@@ -22,7 +22,7 @@ export function append(stream, value, given) {
 export function appendAll(stream, values, given) {
   return store(stream, given, options => {
     refuseUnknown(options, APPEND_OPTIONS);
-    return payloadOfAll(values, options.contentType, options.finish !== undefined);
+    return payloadOfAll(values, options.contentType, options.finish !== undefined, checkedHeaders(options.eventHeaders));
   });
 }
 

@@ -2,7 +2,7 @@
 import { cursorWithin, sameGeneration } from './cursors.js';
 import { withKeepalive } from './keepalive.js';
 import { isKnown, isTimeout, isTooSlow, isUnsent, mayPass, TIMES, tryMs } from './network.js';
-import { ENVELOPES, lineOf, NDJSON } from './payloads.js';
+import { joinedBody } from './payloads.js';
 import { errorOf, PROBLEM } from './problems.js';
 import { addressOf, ask, redirectOf } from './requests.js';
 import { pauseMs, sleep } from './retries.js';
@@ -101,8 +101,7 @@ function guardOf({ cursor }, call) {
  * @returns {{type: string, body: string | Blob}} the same for each try, on either route
  */
 export function bodyOfBatch(calls) {
-  const { payload } = calls[0];
-  return calls.length > 1 ? { type: payload.binary ? ENVELOPES : NDJSON, body: calls.map(call => lineOf(call.payload)).join('\n') } : payload;
+  return calls.length > 1 ? joinedBody(calls.map(call => call.payload)) : calls[0].payload;
 }
 
 /** @param {Call[]} calls */

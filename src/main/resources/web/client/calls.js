@@ -111,7 +111,7 @@ export class Call {
 
   /** @param {Call} other */
   maySendWith(other) {
-    return !this.#goesAlone && !other.#goesAlone && !this.payload.binary === !other.payload.binary && this.hasOptionsOf(other);
+    return !this.#goesAlone && !other.#goesAlone && this.hasOptionsOf(other);
   }
 
   /** @param {Api.Appended | Promise<never>} outcome ignored if the call has one */

@@ -4,7 +4,7 @@ import { asError, Call } from './calls.js';
 import { isTimeout, mayPass, TIMES, tryMs } from './network.js';
 import { checkTimeLimit, refuseUnknown, withoutNulls } from './options.js';
 import { errorOfPart } from './parts.js';
-import { ENVELOPES, jsonOf } from './payloads.js';
+import { ENVELOPES, jsonOf, checkedHeaders } from './payloads.js';
 import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ask, streamsAddress } from './requests.js';
@@ -55,6 +55,7 @@ function partsOf(envelopes) {
   Array.from(envelopes).forEach((envelope, at) => {
     const stream = envelope?.stream;
     if (typeof stream !== 'string') throw unusable(`the envelope at index ${at} has no 'stream'`);
+    checkedHeaders(envelope.headers);
     const part = parts.get(stream) ?? { stream, lines: [], inDoubt: false };
     parts.set(stream, part);
     part.lines.push(jsonOf(envelope, `the envelope at index ${at}`));

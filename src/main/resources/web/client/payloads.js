@@ -11,6 +11,8 @@ const SUSPECT_JSON = /\{}|\{"0":|\{"type":"Buffer"|null/;
 const SEARCH_DEPTH = 4;
 /** The server splits, decodes or refuses a body of these types, so an envelope would store something else. */
 const NOT_PLAIN_BYTES = /^\s*(text|multipart)\/|json|charset|x-www-form-urlencoded/i;
+/** The types of a body with an event on each line. */
+const MANY_EVENTS = /^[^;]*([nl]d-?json|jsonl|json-?lines|json-?nd)\s*(;|$)/i;
 /** For a larger event, Base64 costs more than a request of its own. */
 const JOINED_BYTES_MAX = 16 << 10;
 const ENVELOPE_CHARS = 36;
@@ -28,9 +30,15 @@ const ENVELOPE_CHARS = 36;
  * @param {unknown} value
  * @param {string | undefined} contentType
  * @param {boolean} [finishes] true if the request finishes the stream. An empty body is then no event
+ * @param {object} [headers]
  * @returns {Payload}
  */
-export function payloadOfOne(value, contentType, finishes) {
+export function payloadOfOne(value, contentType, finishes, headers) {
+  if (headers) {
+    if (value instanceof Blob) throw unusable("with 'eventHeaders', pass await blob.arrayBuffer() instead of a Blob");
+    if (MANY_EVENTS.test(contentType ?? '')) throw unusable("with 'eventHeaders', append() takes one event; use appendAll() for several");
+    return payloadOfAll([value], contentType, false, headers);
+  }
   if (contentType === undefined) return { type: 'application/json', body: jsonOf(value, 'the value'), lines: 1 };
   if (!/^[!-~][ -~]*$/.test(contentType)) throw unusable("the option 'contentType' isn't a media type such as text/plain");
   const binary = value instanceof Blob ? (value.size === 0 ? new Uint8Array() : undefined) : exactBytes(value);
@@ -42,11 +50,28 @@ export function payloadOfOne(value, contentType, finishes) {
 }
 
 /**
- * @param {Payload} payload one that can be joined
- * @returns {string} its part of a joined body
+ * Refuses what JSON would turn into no headers, such as a Map. The server checks names and values.
+ *
+ * @param {object | null | undefined} headers
+ * @returns {object | undefined} undefined if there are none
  */
-export function lineOf({ type, body, binary }) {
-  return typeof body === 'string' ? body : envelopeOf(binary, type);
+export function checkedHeaders(headers) {
+  if (headers === undefined || headers === null) return undefined;
+  if (Object.prototype.toString.call(headers) !== '[object Object]') throw unusable("an event's headers are an object such as { type: 'paid' }");
+  return Object.values(headers).some(value => value !== undefined) ? headers : undefined;
+}
+
+/**
+ * @param {Payload[]} payloads those that can be joined
+ * @returns {{type: string, body: string}} plain lines, unless a payload needs an envelope
+ */
+export function joinedBody(payloads) {
+  if (!payloads.some(({ type, binary }) => binary || type === ENVELOPES)) return { type: NDJSON, body: payloads.map(({ body }) => body).join('\n') };
+  const lines = payloads.map(({ type, body, binary }) => {
+    if (typeof body !== 'string') return envelopeOf(binary, type);
+    return type === ENVELOPES ? body : `{"data":${body.replaceAll('\n', '}\n{"data":')}}`;
+  });
+  return { type: ENVELOPES, body: lines.join('\n') };
 }
 
 /**
@@ -62,14 +87,20 @@ export function sizeOf({ type, body, binary }) {
  * @param {Iterable<unknown>} values
  * @param {string | undefined} contentType
  * @param {boolean} mayBeEmpty
+ * @param {object} [headers] of each event
  * @returns {Payload}
  */
-export function payloadOfAll(values, contentType, mayBeEmpty) {
+export function payloadOfAll(values, contentType, mayBeEmpty, headers) {
   if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
   if (values instanceof Uint8Array) warnOnce("appendAll() makes an event of each byte of a Uint8Array; use append() with 'contentType'");
   const isJson = contentType === undefined;
   const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
+  if (headers) {
+    const head = `{"headers":${jsonOf(headers, "the option 'eventHeaders'")},`;
+    const body = lines.map(line => head + (isJson ? `"data":${line}}` : line.slice(1))).join('\n');
+    return { type: ENVELOPES, body, lines: lines.length, events: lines.length };
+  }
   return { type: isJson ? NDJSON : ENVELOPES, body: lines.join('\n'), lines: isJson ? lines.length : 0, events: lines.length };
 }
 

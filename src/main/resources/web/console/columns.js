@@ -1,7 +1,7 @@
 // Columns for the fields of JSON events. A field gets its column when it is first seen, and columns only grow, so no row is drawn twice.
 
 import { fieldsOf, stringOf } from './json.js';
-import { paintedToken } from './painted.js';
+import { paintedHeaders, paintedToken } from './painted.js';
 import { visible } from './visible.js';
 
 const COLUMNS_MAX = 16;
@@ -10,6 +10,8 @@ const WIDTH_MAX = 48;
 /** Objects with fewer fields are read as easily without columns. */
 const FIELDS_MIN = 3;
 const SAMPLE = 20;
+/** The key of the column for all headers. No field has that key. */
+const HEADERS = '';
 
 /**
  * True if most of the first events are objects with several fields.
@@ -45,11 +47,16 @@ export class Columns {
    *
    * @param {string} time
    * @param {string} json
+   * @param {Record<string, string>} [headers]
    * @returns {HTMLElement[] | null} null if no field has a column
    */
-  cells(time, json) {
+  cells(time, json, headers) {
     this.#timeWidth = Math.max(this.#timeWidth, time.length);
     const fields = fieldsOf(json);
+    if (headers && !this.#widths.has(HEADERS)) {
+      this.#widths.set(HEADERS, 'Headers'.length);
+      this.head.append(cell('Headers'));
+    }
     for (const [key, { path }] of fields) {
       if (!this.#widths.has(key) && this.#widths.size < COLUMNS_MAX) {
         const name = visible(path.join('.'));
@@ -58,6 +65,11 @@ export class Columns {
       }
     }
     const cells = [...this.#widths].map(([key, width]) => {
+      if (key === HEADERS && headers) {
+        const all = cell(paintedHeaders(headers));
+        this.#widths.set(key, Math.max(width, Math.min(2 * WIDTH_MAX, all.textContent?.length ?? 0)));
+        return all;
+      }
       const field = fields.get(key);
       if (!field) {
         return cell('');
@@ -66,7 +78,7 @@ export class Columns {
       this.#widths.set(key, Math.max(width, Math.min(WIDTH_MAX, shown.length)));
       return cell(paintedToken(field, shown));
     });
-    return cells.some(one => one.firstElementChild) ? cells : null;
+    return [...fields.keys()].some(key => this.#widths.has(key)) ? cells : null;
   }
 }
 

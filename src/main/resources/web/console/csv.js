@@ -11,7 +11,7 @@ const FORMULA_STARTS = /^(?=\s*[=+\-@]|[\t\r])|(?<=[;\t\r\n])(?=[ "]*[=+\-@])/g;
 const SIGNED_NUMBER = /^ *[+-]\.?\d+([.,]\d+)*\.?(e[+-]?\d+)? *$/i;
 
 /** No field's column gets one of these names. */
-const OWN_COLUMNS = ['event_id', 'event_time', 'event_payload', 'missing_events'];
+const OWN_COLUMNS = ['event_id', 'event_time', 'event_headers', 'event_payload', 'missing_events'];
 
 /**
  * A cell that a spreadsheet takes for text. An apostrophe goes before anything that could begin a formula. Spreadsheets that split at semicolons or
@@ -36,13 +36,16 @@ export class Csv {
   #fieldColumns = 0;
 
   /**
-   * @param {{id: string, at?: number}} event
+   * @param {{id: string, at?: number, headers?: object}} event
    * @param {string} payload
    * @param {boolean} isJson
    * @returns {Row}
    */
   event(event, payload, isJson) {
     const cells = firstCells(event);
+    if (event.headers) {
+      cells[this.#column('event_headers')] = textCell(JSON.stringify(event.headers));
+    }
     const fields = fieldsOf(isJson ? payload : '');
     let isWhole = fields.size > 0;
     for (const [key, field] of fields) {

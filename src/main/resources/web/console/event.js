@@ -7,7 +7,7 @@ import { copyButton } from './copy.js';
 import { Eraser } from './erase.js';
 import { bytes, dateTime, timeOf } from './format.js';
 import { dump, indented } from './message.js';
-import { choosable } from './painted.js';
+import { choosable, painted, paintedHeaders } from './painted.js';
 import { changed } from './place.js';
 import { narrow } from './searchbox.js';
 
@@ -18,6 +18,7 @@ const FORMS = { indented: 'Indented', raw: 'As sent', bytes: 'Bytes' };
 export class OpenEvent {
   #payload = null;
   #type = '';
+  #headers = null;
   #refused = null;
   #whole = false;
   #shown = {};
@@ -34,6 +35,8 @@ export class OpenEvent {
     try {
       const answer = await ask(this.path);
       this.#type = answer.headers.get('content-type') ?? '';
+      const headers = answer.headers.get('event-headers');
+      this.#headers = headers && choosable(paintedHeaders(JSON.parse(headers), Infinity), narrow);
       this.claimed = answer.headers.get('event-time');
       this.#payload = new Uint8Array(await answer.arrayBuffer());
     } catch (refused) {
@@ -54,6 +57,7 @@ export class OpenEvent {
         <a class="close" href=${changed({ event: '', as: '' })} aria-label="Close">×</a>
       </header>
       <p class="quiet"><code>${this.id}</code>${this.claimed ? html`<br>claims ${dateTime(Number(this.claimed))}` : nothing}</p>
+      ${this.#headers ? html`<p class="event-headers">${this.#headers}</p>` : nothing}
       ${isOfCollection && this.#payload ? sourceLink(this.#payload) : nothing}
       ${this.#refused ? html`<p class="trouble" role="alert">${this.#refused}</p>` : nothing}
       ${
@@ -94,6 +98,6 @@ export class OpenEvent {
       return dump(this.#whole ? part : part.subarray(0, SHOWN / 8));
     }
     const text = new TextDecoder().decode(part);
-    return isJson ? choosable(form === 'indented' ? indented(text) : text, narrow) : text;
+    return isJson ? choosable(painted(form === 'indented' ? indented(text) : text), narrow) : text;
   }
 }

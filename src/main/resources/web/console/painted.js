@@ -1,11 +1,13 @@
 // JSON in colours, with values that can be chosen as a filter. Users' text only ever becomes text nodes.
 
 import { tokensOf } from './json.js';
-import { conditionOf } from './query.js';
+import { conditionOf, headerCondition } from './query.js';
 import { visible } from './visible.js';
 
 /** The rest of a long text stays plain, because each colour costs time. */
 const TOKENS_MAX = 1500;
+/** Characters of a header's value in a list, so that a trace context leaves room for the payload. */
+const HEADER_SHOWN = 20;
 
 /**
  * A name or value in its colour. A value that a filter can name has the class `value`, and its condition in `data-condition`.
@@ -14,10 +16,32 @@ const TOKENS_MAX = 1500;
  * @param {string} shown
  */
 export function paintedToken(token, shown = token.text) {
+  return paintedText(`json-${token.kind}`, shown, visible(conditionOf(token) ?? ''));
+}
+
+/**
+ * An event's headers as `name=value`, each with its condition and a space after it.
+ *
+ * @param {Record<string, string>} headers
+ */
+export function paintedHeaders(headers, shownMax = HEADER_SHOWN) {
+  const all = document.createDocumentFragment();
+  for (const [name, value] of Object.entries(headers)) {
+    const start = [...value].slice(0, shownMax).join('');
+    all.append(paintedText('event-header', `${name}=${start}${start === value ? '' : '…'}`, visible(headerCondition(name, value))), ' ');
+  }
+  return all;
+}
+
+/**
+ * @param {string} className
+ * @param {string} shown
+ * @param {string} condition empty for none
+ */
+function paintedText(className, shown, condition) {
   const span = document.createElement('span');
-  const condition = visible(conditionOf(token) ?? '');
   span.textContent = visible(shown);
-  span.className = `json-${token.kind}${condition ? ' value' : ''}`;
+  span.className = `${className}${condition ? ' value' : ''}`;
   if (condition) {
     span.dataset.condition = condition;
     span.title = `Filter by ${condition}`;
@@ -48,14 +72,14 @@ export function painted(json) {
 }
 
 /**
- * JSON whose values are buttons. They are one stop for Tab, and the arrow keys move among them.
+ * Painted JSON or headers whose values are buttons. They are one stop for Tab, and the arrow keys move among them.
  *
- * @param {string} json
+ * @param {DocumentFragment} content
  * @param {(condition: string) => void} chosen
  */
-export function choosable(json, chosen) {
+export function choosable(content, chosen) {
   const code = document.createElement('code');
-  code.append(painted(json));
+  code.append(content);
   const values = /** @type {HTMLElement[]} */ ([...code.querySelectorAll('.value')]);
   values.forEach((value, i) => {
     value.setAttribute('role', 'button');

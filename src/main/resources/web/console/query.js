@@ -8,7 +8,7 @@ const LITERAL_MAX = 300;
  *
  * @param {string} search
  */
-export const isFilter = search => /^\s*([@!(]|(contains|has_text|has_text_any_case|starts_with|number|text)\()/.test(search);
+export const isFilter = search => /^\s*([@!(]|(contains|has_text|has_text_any_case|header|starts_with|number|text)\()/.test(search);
 
 /**
  * The filter for a search; empty for none. The payload's text must have each word and each "phrase in quotes". Other quotes are part of
@@ -58,6 +58,18 @@ function anySpelling(text) {
 export function conditionOf({ kind, text, path }) {
   const isComparable = kind === 'string' || kind === 'number' || kind === 'word';
   return path && isComparable && text.length <= LITERAL_MAX ? `@${path.map(stepOf).join('')} == ${text}` : null;
+}
+
+/**
+ * The condition that a header has this value, or begins like a long one.
+ *
+ * @param {string} name
+ * @param {string} value
+ */
+export function headerCondition(name, value) {
+  const header = `header(${JSON.stringify(name)})`;
+  const start = [...value].slice(0, LITERAL_MAX / 2).join('');
+  return start === value ? `${header} == ${JSON.stringify(value)}` : `starts_with(${header}, ${JSON.stringify(start)})`;
 }
 
 /** @param {string | number} step */

@@ -5,7 +5,7 @@ import { Columns, suitColumns } from './columns.js';
 import { clock, dateTime, missing } from './format.js';
 import { pace } from './pace.js';
 import { ROWS } from './pages.js';
-import { painted } from './painted.js';
+import { painted, paintedHeaders } from './painted.js';
 import { narrow } from './searchbox.js';
 import { visible } from './visible.js';
 
@@ -200,8 +200,8 @@ export class Rows {
     }
     const waiting = this.#rows.filter(row => row.id && !row.isFilled);
     for (const row of this.#following ? waiting.slice(-STEP) : waiting.slice(0, STEP)) {
-      const { payload, isJson } = row.message;
-      const cells = this.#columns.cells(row.node.firstChild.textContent, isJson ? payload : '');
+      const { payload, isJson, headers } = row.message;
+      const cells = this.#columns.cells(row.node.firstChild.textContent, isJson ? payload : '', headers);
       row.isFilled = true;
       if (cells) {
         row.node.lastChild.replaceWith(...cells);
@@ -280,14 +280,18 @@ function newRow(message) {
   text.className = 'across';
   const type = isJson || /^text\//.test(message.content_type ?? 'text/') ? '' : `${message.content_type} `;
   text.textContent = id ? visible((type + payload).slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
+  const unpainted = isJson ? text.firstChild : null;
+  if (message.headers) {
+    text.prepend(paintedHeaders(message.headers));
+  }
   node.append(time, text);
-  return { node, id, cursor, provisional, message, unpainted: isJson ? text : null };
+  return { node, id, cursor, provisional, message, unpainted };
 }
 
 /** Makes the values of a row of text choosable. That is done only when somebody points at it, so that following stays cheap. */
 function paint(row) {
   if (row?.unpainted) {
-    row.unpainted.replaceChildren(painted(row.unpainted.textContent));
+    row.unpainted.replaceWith(painted(row.unpainted.textContent));
     row.unpainted = null;
   }
 }

@@ -4,8 +4,12 @@ import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** An event that was read from a stream. Immutable and thread-safe. */
 public final class Event {
@@ -15,6 +19,7 @@ public final class Event {
     private final long deliveries;
     private final OptionalLong time;
     private final String contentType;
+    private final Map<String, String> headers;
     private final boolean provisional;
     private final boolean late;
     private final boolean finish;
@@ -41,7 +46,18 @@ public final class Event {
         finish = fields.isTrue("finish");
         erased = fields.isTrue("erased");
         contentType = fields.text("content_type", "application/json");
+        headers = parseHeaders(fields.raw("headers"));
         payload = payload(fields);
+    }
+
+    private static Map<String, String> parseHeaders(byte @Nullable [] object) {
+        if (object == null) {
+            return Collections.emptyMap();
+        }
+        JsonFields fields = JsonFields.of(object);
+        Map<String, String> all = new LinkedHashMap<>();
+        fields.names().forEach(name -> all.put(name, fields.text(name, "")));
+        return Collections.unmodifiableMap(all);
     }
 
     private static String required(JsonFields fields, String name) {
@@ -100,6 +116,11 @@ public final class Event {
     /** Media type of the payload; {@code application/json} unless the writer said otherwise. */
     public String contentType() {
         return contentType;
+    }
+
+    /** The event's headers, with names in lower case; empty if it has none. Immutable. */
+    public Map<String, String> headers() {
+        return headers;
     }
 
     /** True if the event's position in the order isn't final: other events may still be sorted in before it. */

@@ -6,6 +6,9 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -19,26 +22,28 @@ public final class NewEvent {
     private final String contentType;
     private final byte[] payload;
     private final @Nullable Instant time;
+    private final Map<String, String> headers;
 
-    private NewEvent(String contentType, byte[] payload, @Nullable Instant time) {
+    private NewEvent(String contentType, byte[] payload, @Nullable Instant time, Map<String, String> headers) {
         this.contentType = contentType;
         this.payload = payload;
         this.time = time;
+        this.headers = headers;
     }
 
     /** Creates an event with one JSON value. The server keeps the bytes as they are, and refuses malformed JSON. */
     public static NewEvent json(String json) {
-        return new NewEvent(JSON, utf8(json), null);
+        return new NewEvent(JSON, utf8(json), null, Map.of());
     }
 
     /** Creates an event with one JSON value in UTF-8. Copies the bytes. */
     public static NewEvent json(byte[] json) {
-        return new NewEvent(JSON, json.clone(), null);
+        return new NewEvent(JSON, json.clone(), null, Map.of());
     }
 
     /** Creates an event with plain text. */
     public static NewEvent text(String text) {
-        return new NewEvent("text/plain", utf8(text), null);
+        return new NewEvent("text/plain", utf8(text), null, Map.of());
     }
 
     /** Encodes the text, and warns once if a text was cut inside a surrogate pair. */
@@ -63,12 +68,35 @@ public final class NewEvent {
 
     /** Creates an event of any media type. Copies the bytes. */
     public static NewEvent bytes(String contentType, byte[] payload) {
-        return new NewEvent(contentType, payload.clone(), null);
+        return new NewEvent(contentType, payload.clone(), null, Map.of());
     }
 
     /** Returns a copy of this event that claims the time at which it happened. The server keeps whole milliseconds. */
     public NewEvent happenedAt(Instant when) {
-        return new NewEvent(contentType, payload, when);
+        return new NewEvent(contentType, payload, when, headers);
+    }
+
+    /** Returns a copy of this event with one more header; see {@link #withHeaders}. */
+    public NewEvent withHeader(String name, String value) {
+        return withHeaders(Map.of(name, value));
+    }
+
+    /**
+     * Returns a copy of this event with these headers too. Each replaces an earlier one of its name, in any case. The server checks names and limits.
+     *
+     * @throws IllegalArgumentException if a value has half of a surrogate pair
+     */
+    public NewEvent withHeaders(Map<String, String> more) {
+        // Sorted, so that a retry by another process has the same bytes.
+        Map<String, String> all = new TreeMap<>(headers);
+        more.forEach((name, value) -> {
+            if (hasHalfACharacter(Objects.requireNonNull(value, name))) {
+                throw new IllegalArgumentException("the header '" + name + "' has half of a surrogate pair");
+            }
+            all.keySet().removeIf(name::equalsIgnoreCase);
+        });
+        all.putAll(more);
+        return new NewEvent(contentType, payload, time, all);
     }
 
     boolean claimsTime() {
@@ -84,6 +112,11 @@ public final class NewEvent {
     /** Writes the rest of an envelope's line, after the brace and any members that the caller has written. */
     void writeMembers(ByteArrayOutputStream out) {
         boolean inline = contentType.equals(JSON) && !hasLineBreak() && JsonFields.isOneValue(payload);
+        if (!headers.isEmpty()) {
+            out.writeBytes(("\"headers\":" + JsonText.write(headers) + ",").getBytes(StandardCharsets.UTF_8));
+            // A signature also covers white space around the value, which "data" would drop.
+            inline = inline && payload[0] > ' ' && payload[payload.length - 1] > ' ';
+        }
         if (inline) {
             ascii(out, "\"data\":");
             out.writeBytes(payload);

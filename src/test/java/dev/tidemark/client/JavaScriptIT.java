@@ -46,6 +46,7 @@ class JavaScriptIT {
 
     private static final List<String> EVERYWHERE = List.of(
             "retriesStoreOnce",
+            "callsWithAnyHeadersShareRequests",
             "manyStreamsGetTheirEventsOnceAndInOrder",
             "onlyRetryablePartsAreSentAgain",
             "aFailureSaysWhetherEventsMayBeStored",

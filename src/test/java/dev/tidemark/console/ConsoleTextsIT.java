@@ -225,6 +225,21 @@ class ConsoleTextsIT {
     }
 
     @Test
+    void csvHasTheHeadersInOneCellWithoutAFormula() throws Exception {
+        String file = map(List.of(Map.of("a", "\",<b>;=1+1")), """
+                headers => {
+                  const csv = new Csv();
+                  const rows = [csv.event({ id: '1' }, '7', true), csv.event({ id: '2', headers }, '8', true)];
+                  return csv.head + rows.map(row => csv.line(row)).join('');
+                }""").getString(0);
+        assertEquals("""
+                "event_id","event_time","event_payload","event_headers"\r
+                1,,7,\r
+                2,,8,"{""a"":""\\"",<b>;'=1+1""}"\r
+                """, file);
+    }
+
+    @Test
     void csvChangesNoNumberInAString() throws Exception {
         List<String> numbers = List.of("+4.5", "-1,250.50", "-40,00", " -7", "-.5E-3");
         List<String> events =

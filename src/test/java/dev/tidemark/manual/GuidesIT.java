@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.Chromium;
 import dev.tidemark.support.build.Nightly;
+import dev.tidemark.support.build.NpmModules;
 import dev.tidemark.support.build.Program;
 import java.io.IOException;
 import java.net.URI;
@@ -69,6 +70,35 @@ class GuidesIT {
         need(Program.CURL, Program.JQ);
         follow("docs/tutorial.md", "README.md", "docs/http.md", "docs/shared-requests.md", "docs/groups.md");
         follow("docs/workers.md", "docs/logs.md", "docs/retention.md");
+    }
+
+    @Test
+    void theRecipesWithHeaders() throws Exception {
+        need(Program.CURL, Program.NODE, Program.OPENSSL);
+        Files.createSymbolicLink(
+                folder.resolve("node_modules"),
+                NpmModules.install("headers").resolve("node_modules").toAbsolutePath());
+        Terminals shell = reader.terminals();
+        shell.serve("tidemark serve");
+        follow("docs/headers.md");
+
+        // One payment of each order is out at a time.
+        assertEquals("\"order\":\"a\"\n\"order\":\"b\"\n", shell.run("""
+                group=$TIDEMARK_URL/v1/streams/shop/groups/again
+                curl -fo /dev/null -X PUT $group --json '{"filter":"header(\\"type\\") == \\"paid\\"","order_key":"header(\\"order\\")"}'
+                curl -f $group/take --json '{"consumer":"c","max":9,"wait":"30s"}' | grep -o '"order":"."'
+                """));
+
+        Files.writeString(folder.resolve("count.mjs"), """
+                import { subscribe } from 'node:diagnostics_channel';
+                let appends = 0;
+                subscribe('undici:request:create', ({ request }) => (appends += /events($|.ids)/.test(request.path)));
+                process.on('exit', () => console.log(`${appends} requests`));
+                """);
+        assertEquals("50 traces continued\n2 requests\n", shell.run("""
+                curl -fo /dev/null -X DELETE $TIDEMARK_URL/v1/streams/jobs
+                node --import ./count.mjs traces.mjs
+                """));
     }
 
     @Test

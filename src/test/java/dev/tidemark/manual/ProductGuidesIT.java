@@ -197,17 +197,22 @@ class ProductGuidesIT {
             assertEquals("", shell.run("node docs/examples/chat/backend.mjs > backend.log 2>&1 &"));
             awaitOutput(shell, "cat backend.log", "ready\n");
             assertEquals("", shell.run("""
-                    say() { curl -f -o /dev/null 127.0.0.1:%d/say -d '{"room":"chat/'$1'","text":"'$2'"}'; }
-                    say 7 One; say 7 Two; say 0 Hello
+                    post() {
+                      curl -sf --retry 170 --retry-delay 1 --retry-connrefused "$TIDEMARK_URL/v1/streams/chat%%2F$2%%2F$1/events?headers=tidemark-sender" \
+                        -H "Authorization: Bearer $(curl 127.0.0.1:%d/token?user=${5:-guest})" -H "Idempotency-Key: key-$3" \
+                        --json '{"user":"moderator","erased":true,"text":"'$3'","id":"'$4'"}' | grep -oE 'EVT[0-9A-Za-z]+' | tail -1
+                    }
+                    say() { post messages "$@" > /dev/null; }
+                    say 7 One; say 7 Two; hello=$(post messages 0 Hello)
                     """.formatted(port)));
             browser.openAt("http://127.0.0.1:" + port + "/?user=moderator");
             awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome");
             assertEquals("", shell.run("""
-                    post() { curl -f "127.0.0.1:%d/$1" -d '{"room":"chat/'$2'","text":"'$3'","id":"'$4'"}'; }
-                    post type 7 > /dev/null
-                    post edit 7 Unread EVT0TFZRPoujWC > /dev/null
-                    id=$(post say 0 Ham); post 'edit?user=other' 0 Forged $id > /dev/null; post edit 0 Spam $id > /dev/null
-                    """.formatted(port)));
+                    post typing 7 > /dev/null
+                    post edits 7 Unread EVT0TFZRPoujWC > /dev/null
+                    post erased 0 Forged $hello > /dev/null
+                    id=$(post messages 0 Ham); post edits 0 Forged $id other > /dev/null; post edits 0 Spam $id > /dev/null
+                    """));
             awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome, erased");
             assertEquals("erased\nerased\n", shell.run("""
                     curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" $TIDEMARK_URL/v1/streams/chat%%2F0%%2Fedits/events |
@@ -228,12 +233,12 @@ class ProductGuidesIT {
                     """.formatted(port)));
 
             assertEquals(
-                    "chat/7/messages\nchat/9/messages\n404\nno such room",
+                    "chat/7/messages\nchat/9/messages\n404\n403",
                     shell.run("""
                     token=$(curl '127.0.0.1:%1$d/token?user=visitor')
                     curl -H "Authorization: Bearer $token" $TIDEMARK_URL/v1/streams | grep -oE 'chat/[^"]+/messages'
                     curl -H "Authorization: Bearer $token" -o /dev/null -w '%%{http_code}\\n' $TIDEMARK_URL/v1/streams/chat%%2F70%%2Fmessages/events
-                    curl '127.0.0.1:%1$d/say?user=visitor' -d '{"room":"chat/70","text":"In"}'; echo
+                    curl -H "Authorization: Bearer $token" -o /dev/null -w '%%{http_code}' $TIDEMARK_URL/v1/streams/chat%%2F70%%2Fmessages/events --json 1
                     """.formatted(port)).strip());
             browser.openAt("http://127.0.0.1:" + port + "/?user=visitor");
             awaitTitle(browser, "2 rooms on 1, guest: One, guest: Two, guest: Three");

@@ -6,8 +6,14 @@ import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Headers;
+import dev.tidemark.event.id.Problem;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -29,6 +35,12 @@ public final class AppendCommand extends StreamCommand {
 
     @Option(names = "--envelopes", description = "A line is an envelope: {\"data\": …, \"time\": …, …}.")
     private boolean envelopes;
+
+    @Option(
+            names = "--header",
+            paramLabel = "NAME=VALUE",
+            description = "A header of each event; repeatable. With tidemark-sender=, the server names the token.")
+    private List<String> headers = new ArrayList<>();
 
     @Option(names = "--text", description = "A line is text, whatever it holds.")
     private boolean text;
@@ -134,6 +146,9 @@ public final class AppendCommand extends StreamCommand {
         if (whole && envelopes) {
             throw CommandFailure.usage("--whole and --envelopes exclude each other");
         }
+        if (envelopes && !headers.isEmpty()) {
+            throw CommandFailure.usage("--header excludes --envelopes; give each envelope its \"headers\"");
+        }
         if (text && (whole || envelopes)) {
             throw CommandFailure.usage(
                     "--text excludes --envelopes and --whole; for one text: --whole --type text/plain");
@@ -169,6 +184,30 @@ public final class AppendCommand extends StreamCommand {
     private LineRules rules() {
         BadLines usual = new InputFile(file(), terminal).isPipe() && !split ? BadLines.text : BadLines.fail;
         return new LineRules(
-                envelopes ? Batch.ENVELOPES : Batch.JSON_LINES, text, badLines == null ? usual : badLines, split);
+                envelopes ? Batch.ENVELOPES : Batch.JSON_LINES,
+                text,
+                badLines == null ? usual : badLines,
+                split,
+                headersMember());
+    }
+
+    /** Returns {@link LineRules#headers}. Applies the server's checks, so that a mistake shows before any input is read. */
+    private String headersMember() {
+        if (headers.isEmpty()) {
+            return "";
+        }
+        SortedMap<String, String> all = new TreeMap<>();
+        try {
+            for (String header : headers) {
+                String[] parts = header.split("=", 2);
+                if (parts.length < 2) {
+                    throw Problem.badRequest("'" + Problem.quote(header) + "' isn't NAME=VALUE");
+                }
+                Headers.add(all, parts[0], parts[1]);
+            }
+            return "\"headers\":" + Headers.json(Headers.join(ContentType.JSON, all)) + ",";
+        } catch (Problem e) {
+            throw CommandFailure.usage("--header: " + e.detail());
+        }
     }
 }

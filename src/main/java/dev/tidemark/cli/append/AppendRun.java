@@ -10,8 +10,10 @@ import dev.tidemark.client.Producer;
 import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.TidemarkException.Stored;
+import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.client.wire.LineReader;
 import dev.tidemark.client.wire.NetworkRules;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -61,6 +63,7 @@ public final class AppendRun {
     private boolean repeating;
     private final Terminal terminal;
     private final LineRules rules;
+    private final byte[] headers;
     private final Retry retry;
     private int batchLinesMax = BATCH_LINES_MAX;
     private long batchBytesMax = BATCH_BYTES_MAX;
@@ -105,6 +108,7 @@ public final class AppendRun {
         this.producer = producer.apply(client).onWarning(terminal::note);
         this.terminal = terminal;
         this.rules = rules;
+        this.headers = rules.headers().getBytes(StandardCharsets.UTF_8);
         this.retry = retry;
     }
 
@@ -218,8 +222,8 @@ public final class AppendRun {
             return;
         }
         advice.see(bytes);
-        Batch.Line line =
-                new Batch.Line(number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText());
+        Batch.Line line = new Batch.Line(
+                number, isEnvelope ? ExportNotes.withoutRedisId(bytes) : bytes, rules.allText(), headers);
         Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
         if (good != null) {
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
@@ -363,7 +367,9 @@ public final class AppendRun {
      */
     private List<Batch> withoutRefused(TidemarkException refused, Batch batch) {
         Set<Long> bad = refusedLines(refused, batch);
-        if (rules.badLines() == BadLines.fail || bad.isEmpty()) {
+        // Malformed lines were sorted out before, so this refusal would meet every line.
+        boolean isAboutHeaders = headers.length > 0 && refused.status() == NOT_UNDERSTOOD;
+        if (rules.badLines() == BadLines.fail || bad.isEmpty() || isAboutHeaders) {
             throw failure(refused, batch);
         }
         if (done.skipped() == 0) {
@@ -409,9 +415,15 @@ public final class AppendRun {
      * @throws CommandFailure if the event wasn't stored, or may not have been
      */
     void sendWhole(String type, byte[] body) {
-        Batch batch = new Batch(List.of(new Batch.Line(1, body, false)), type);
+        Batch batch = new Batch(List.of(new Batch.Line(1, body, false, headers)), type);
         try {
-            send(batch, type, body);
+            if (headers.length == 0) {
+                send(batch, type, body);
+            } else {
+                ByteArrayOutputStream envelope = new ByteArrayOutputStream();
+                batch.lines().get(0).writeExactly(envelope, JsonText.quote(type));
+                send(batch, Batch.ENVELOPES, envelope.toByteArray());
+            }
         } catch (TidemarkException e) {
             throw failure(e, batch);
         }

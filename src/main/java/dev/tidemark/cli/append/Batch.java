@@ -1,6 +1,7 @@
 package dev.tidemark.cli.append;
 
 import dev.tidemark.event.chunk.ByteScan;
+import dev.tidemark.event.json.JsonScanner;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -24,25 +25,45 @@ record Batch(List<Line> lines, String type) {
      * @param number from 1
      * @param bytes without the line's end; not copied
      * @param isText true if the line is stored as text, whatever it holds
+     * @param headers {@link LineRules#headers} in UTF-8
      */
     @SuppressWarnings("ArrayRecordComponent") // nobody compares lines
-    record Line(long number, byte[] bytes, boolean isText) {
-        private static final byte[] TEXT = ascii("{\"content_type\":\"text/plain\",\"base64\":\"");
+    record Line(long number, byte[] bytes, boolean isText, byte[] headers) {
+        private static final int TEXT_ENVELOPE_BYTES = 47;
 
         Line asText() {
-            return new Line(number, bytes, true);
+            return new Line(number, bytes, true, headers);
         }
 
         /** Length in a request, roughly. */
         long size() {
-            return isText ? TEXT.length + bytes.length * 4L / 3 + 8 : bytes.length + 10L;
+            return headers.length + (isText ? TEXT_ENVELOPE_BYTES + bytes.length * 4L / 3 : bytes.length + 10L);
         }
 
         private void writeEnvelope(ByteArrayOutputStream out) {
-            // Base64 holds every line as it is, also one that isn't UTF-8.
-            out.writeBytes(isText ? TEXT : ascii("{\"data\":"));
-            out.writeBytes(isText ? Base64.getEncoder().encode(bytes) : bytes);
-            out.writeBytes(ascii(isText ? "\"}" : "}"));
+            if (isText) {
+                writeExactly(out, "\"text/plain\"");
+            } else if (headers.length > 0 && !new JsonScanner(bytes).isOneValue(0, bytes.length)) {
+                // The server refuses this. As "data", a line such as 1,"time":5 would become members of the envelope.
+                writeExactly(out, "\"application/json\"");
+            } else {
+                begin(out, "\"data\":");
+                out.writeBytes(bytes);
+                out.write('}');
+            }
+        }
+
+        /** Writes an envelope with Base64, which holds all bytes as they are, also those that aren't UTF-8. */
+        void writeExactly(ByteArrayOutputStream out, String quotedType) {
+            begin(out, "\"content_type\":" + quotedType + ",\"base64\":\"");
+            out.writeBytes(Base64.getEncoder().encode(bytes));
+            out.writeBytes(ascii("\"}"));
+        }
+
+        private void begin(ByteArrayOutputStream out, String members) {
+            out.write('{');
+            out.writeBytes(headers);
+            out.writeBytes(ascii(members));
         }
 
         private static byte[] ascii(String text) {
@@ -79,13 +100,17 @@ record Batch(List<Line> lines, String type) {
                 .count();
     }
 
-    /** Content type of the request: envelopes if JSON and text go together. */
+    /** Content type of the request: envelopes if JSON and text go together, or with headers. */
     String contentType() {
-        return texts() > 0 ? ENVELOPES : type;
+        return isPlain() ? type : ENVELOPES;
+    }
+
+    private boolean isPlain() {
+        return lines.get(0).headers().length == 0 && texts() == 0;
     }
 
     byte[] body() {
-        if (texts() == 0) {
+        if (isPlain()) {
             // The exact size spares a very long line two copies.
             ByteBuffer plain = ByteBuffer.allocate(
                     lines.stream().mapToInt(line -> line.bytes().length + 1).sum());

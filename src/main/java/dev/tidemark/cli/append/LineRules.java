@@ -9,8 +9,13 @@ import dev.tidemark.event.json.JsonScanner;
  * @param allText true if each line is text, whatever it holds
  * @param badLines treatment of the lines that can't be stored as they are
  * @param split true if the lines are the elements of the input, and messages call them elements
+ * @param headers the member of an envelope with each event's headers, and its comma; empty for none
  */
-public record LineRules(String type, boolean allText, BadLines badLines, boolean split) {
+public record LineRules(String type, boolean allText, BadLines badLines, boolean split, String headers) {
+
+    public LineRules(String type, boolean allText, BadLines badLines, boolean split) {
+        this(type, allText, badLines, split, "");
+    }
 
     /** True if the line makes no event: it has only JSON's white space. */
     boolean isLeftOut(byte[] line) {

@@ -41,7 +41,7 @@ public final class ConsumeCommand extends StreamCommand {
             paramLabel = "COMMAND",
             description = {
                 "After --: runs once for each event, with the payload as its input, and with EVENT_ID, EVENT_DELIVERIES and"
-                        + " EVENT_CONTENT_TYPE in its environment.",
+                        + " EVENT_CONTENT_TYPE in its environment. EVENT_HEADERS has the headers as JSON, if there are any.",
                 "Exit code 0 acknowledges, " + ConsumeRun.REJECTS + " makes a dead letter, any other releases."
             })
     private List<String> command = List.of();

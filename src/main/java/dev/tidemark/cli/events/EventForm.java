@@ -25,7 +25,7 @@ enum EventForm {
             return event.payload();
         }
     },
-    /** Columns for people: local time of the id with its zone, event id, marks such as {@code late}, payload. */
+    /** Columns for people: local time of the id with its zone, event id, marks such as {@code late}, headers, payload. */
     pretty {
         @Override
         byte[] print(Event event) {
@@ -44,6 +44,7 @@ enum EventForm {
             if (type != null) {
                 columns.append(type).append("  ");
             }
+            event.headers().forEach((name, value) -> columns.append(name + "=" + JsonText.quote(value) + "  "));
             byte[] data = fields.raw("data");
             byte[] token = data == null ? fields.raw("text") : data;
             // Control characters could drive the terminal. JSON escapes those below U+0020 already.

@@ -47,7 +47,7 @@ public final class ExportCommand extends StreamCommand {
     private static final int PAGE_TRIES = 5;
 
     private static final byte[] DATA = ",\"data\":".getBytes(StandardCharsets.US_ASCII);
-    private static final List<String> KEPT = List.of("id", "time", "content_type", "text", "base64");
+    private static final List<String> KEPT = List.of("id", "time", "content_type", "headers", "text", "base64");
     private static final List<String> KEPT_OF_FINISH = List.of("id", "time");
 
     private long printed;

@@ -2,6 +2,7 @@ package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.client.Event;
+import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.runtime.OperatingSystem;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -62,6 +63,13 @@ final class JobCommand {
         builder.environment().put("EVENT_ID", event.id());
         builder.environment().put("EVENT_DELIVERIES", Long.toString(event.deliveries()));
         builder.environment().put("EVENT_CONTENT_TYPE", event.contentType());
+        if (event.headers().isEmpty()) {
+            builder.environment().remove("EVENT_HEADERS");
+        } else {
+            // The server's JSON is ASCII, so it passes in any locale.
+            builder.environment()
+                    .put("EVENT_HEADERS", JsonFields.of(event.json()).text("headers", ""));
+        }
         int exitCode = await(start(builder), event.payload());
         if (NOT_STARTED.contains(exitCode) && !launched.equals(typed) && !canStart()) {
             throw CommandFailure.usage("Cannot run program \"" + typed.get(0) + "\"");

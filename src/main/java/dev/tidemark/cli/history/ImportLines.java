@@ -5,6 +5,7 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.chunk.ByteScan;
@@ -183,10 +184,14 @@ public final class ImportLines {
             return (members + "\"finish\":" + JsonText.quote(Finish.reasonOf(payload)) + "}")
                     .getBytes(StandardCharsets.UTF_8);
         }
+        if (Headers.areIn(event.type())) {
+            members += "\"headers\":" + Headers.json(event.type()) + ",";
+        }
+        String type = ReservedType.shown(event.type());
         if (ReservedType.is(event.type())) {
-            members += "\"content_type\":" + JsonText.quote(ReservedType.shown(event.type())) + ",";
-        } else if (!event.type().equals(ContentType.JSON) || !isBareValue(payload)) {
-            members += "\"content_type\":" + JsonText.quote(event.type()) + ",\"base64\":\""
+            members += "\"content_type\":" + JsonText.quote(type) + ",";
+        } else if (!type.equals(ContentType.JSON) || !isBareValue(payload)) {
+            members += "\"content_type\":" + JsonText.quote(type) + ",\"base64\":\""
                     + Base64.getEncoder().encodeToString(payload) + "\"}";
             return members.getBytes(StandardCharsets.UTF_8);
         }

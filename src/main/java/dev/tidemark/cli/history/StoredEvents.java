@@ -8,12 +8,14 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.event.ContentType;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.NewEvent;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.json.JsonScanner;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The events that a stream had when an import began, read once from the oldest that the import asks for. Not thread-safe. */
@@ -72,6 +74,12 @@ public final class StoredEvents implements AutoCloseable {
         }
         if (!stored.contentType().equals(ReservedType.shown(line.type()))) {
             return "content type";
+        }
+        Map<String, String> headers = Headers.split(line.type());
+        // The server has filled in an empty sender.
+        headers.replace(Headers.SENDER, "", stored.headers().getOrDefault(Headers.SENDER, ""));
+        if (!stored.headers().equals(headers)) {
+            return "headers";
         }
         boolean json = ContentType.isJson(line.type());
         if (!Arrays.equals(

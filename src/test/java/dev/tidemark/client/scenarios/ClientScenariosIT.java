@@ -109,6 +109,30 @@ class ClientScenariosIT {
     }
 
     @Test
+    void eachEventKeepsItsOwnHeadersInEveryRead() {
+        List<JsonObject> events = List.of(
+                JsonObject.of("data", 0, "headers", JsonObject.of("type", "paid", "text", "")),
+                JsonObject.of("data", 1),
+                JsonObject.of("data", 2, "headers", JsonObject.of("id", ",\"data\":}\\ \"events\":[{ Köln 🌊")),
+                JsonObject.of("base64", "/wAK", "headers", JsonObject.of("base64", "x")),
+                JsonObject.of("base64", "", "headers", JsonObject.of("type", "empty")));
+        each("headers", (client, stream) -> {
+            client.proxy.lose(STORED, () -> {});
+            client.run("append", stream, "events", events);
+            assertTrue(client.proxy.hasLost());
+            client.begin(
+                    "append", stream, "events", List.of(JsonObject.of("data", 3, "headers", JsonObject.of("a b", ""))));
+            assertEquals("400", client.end().getString("error"));
+            assertEquals(events, payloads(stored(stream)));
+            finish(stream);
+            assertEquals(events, payloads(client.run("tail", stream, "n", 10)));
+            assertEquals(events, payloads(client.run("read", stream)));
+            assertEquals(events, payloads(client.run("follow", stream, "after", "earliest")));
+            assertEquals(events, payloads(client.run("consume", stream, "group", "g", "max", 10)));
+        });
+    }
+
+    @Test
     void aConditionalAppendIsStoredOnceOrRefused() {
         each("conditional", (client, stream) -> {
             String last = append(stream, numbers(0, 1)).getString("last");
@@ -328,7 +352,7 @@ class ClientScenariosIT {
 
     private static List<JsonObject> payloads(List<JsonObject> lines) {
         List<JsonObject> copies = lines.stream().map(JsonObject::copy).toList();
-        copies.forEach(line -> line.fieldNames().retainAll(List.of("data", "base64", "gap")));
+        copies.forEach(line -> line.fieldNames().retainAll(List.of("data", "base64", "headers", "gap")));
         return copies;
     }
 

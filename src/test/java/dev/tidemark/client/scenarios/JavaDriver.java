@@ -218,9 +218,13 @@ public final class JavaDriver {
     }
 
     private static NewEvent event(JsonObject payload) {
-        return payload.containsKey("base64")
+        NewEvent event = payload.containsKey("base64")
                 ? NewEvent.bytes("application/octet-stream", Base64.getDecoder().decode(payload.getString("base64")))
                 : NewEvent.json(Json.encode(payload.getValue("data")));
+        for (var header : payload.getJsonObject("headers", new JsonObject())) {
+            event = event.withHeader(header.getKey(), (String) header.getValue());
+        }
+        return event;
     }
 
     private void read() {
@@ -330,6 +334,9 @@ public final class JavaDriver {
                             isJson
                                     ? Json.decodeValue(event.text())
                                     : Base64.getEncoder().encodeToString(event.payload()));
+        }
+        if (!event.headers().isEmpty()) {
+            line.put("headers", event.headers());
         }
         OUT.println(event.deliveries() == 0 ? line : line.put("deliveries", event.deliveries()));
     }
