@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** A client that creates a collection and reads it. A complete read has each acknowledged event once and in order, or says what is missing. */
@@ -172,6 +173,11 @@ final class CollectionClient {
                         stream.id,
                         last);
                 History.Sent sent = stream.events.get(at);
+                world.check(
+                        sent == null || Objects.equals(sent.headers, event.getJsonObject("headers")),
+                        "%s has changed the headers of %s",
+                        name,
+                        at);
                 world.check(
                         sent == null
                                 || event.containsKey("omitted")

@@ -2,18 +2,21 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.event.Event;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.simulation.machine.World;
+import io.vertx.core.json.JsonObject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /** The things that clients know of one incarnation of a stream, and the promises about its events. */
@@ -29,6 +32,9 @@ final class History {
 
         /** The final position of the stream when the event was first sent. */
         Position above = Position.ZERO;
+
+        /** Null if the event has none. */
+        JsonObject headers;
 
         long knownMs;
         boolean isRefused;
@@ -57,7 +63,7 @@ final class History {
     }
 
     /** Selects the events that {@link Sent#matches}. */
-    static final String FILTER = "@.third == true";
+    static final String FILTER = "header('third') == 'yes' || @.third == true";
 
     /** The {@code @.key} of an event. Half of all events share one. */
     static long keyOf(long number) {
@@ -183,7 +189,7 @@ final class History {
         return ids;
     }
 
-    /** Finds an event among those that clients have sent, and compares its bytes. */
+    /** Finds an event among those that clients have sent, and compares its bytes and headers. */
     Sent sent(Event event) {
         String text = new String(event.payload(), StandardCharsets.UTF_8);
         Sent known = sent.get(Long.parseLong(text, text.indexOf(':') + 1, text.indexOf(','), 10));
@@ -192,6 +198,16 @@ final class History {
                 "%s has an event that nobody sent: %s",
                 id,
                 text);
+        String headers = Headers.json(event.type());
+        world.check(
+                Objects.equals(known.headers, headers == null ? null : new JsonObject(headers)),
+                "%s has event %d with the headers %s",
+                id,
+                known.number,
+                headers);
+        if (headers != null) {
+            world.count("events with headers");
+        }
         return known;
     }
 

@@ -35,6 +35,7 @@ final class Meetings {
         parked pages = wake-ups of parked pages
         groups = groups: .*
         collections = reads of collections
+        headers = events with headers
         lifetimes = renewals|refused: FINISHED
         restores = restores of a .*|backups that were restored and read
         restores of deleted streams = deleted streams that were restored

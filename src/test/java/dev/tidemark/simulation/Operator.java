@@ -17,7 +17,6 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.json.JsonObject;
 import java.net.ConnectException;
-import java.util.Arrays;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -146,7 +145,7 @@ record Operator(World world, Site site, Model model) implements ClusterAdmin.Pee
                 node -> node.backend()
                         .reads()
                         .event(name, stream.id.generation().idText(any.id)));
-        world.check(Arrays.equals(found.payload(), any.payload), "%s gives another event for %s", stream.id, any.id);
+        world.check(stream.sent(found).equals(any), "%s gives another event for %s", stream.id, any.id);
         Seam seam = get("the seam", node -> node.backend().reads().seam(name));
         world.check(seam.tail().equals(stream.events.lastKey()), "the seam of %s ends at %s", stream.id, seam.tail());
         var unused = atOwner(name, 0, backend -> backend.reads().verify(name).compose(this::findNothing));

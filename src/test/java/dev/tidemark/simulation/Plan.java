@@ -207,7 +207,7 @@ record Plan(
                 "streams.auto_create",
                 all.getOrDefault("streams.auto_create", "false"),
                 "limits.event_bytes",
-                "32KiB"));
+                all.getOrDefault("limits.event_bytes", "32KiB")));
         if (inCluster()) {
             String node = data.getFileName().toString();
             all.putAll(Map.of(

@@ -137,7 +137,8 @@ final class Remains {
 
     void searchRedis(FakeLiveLog redis) {
         for (var key : redis.image().keys().keySet()) {
-            redis.entries(key).forEach(entry -> entry.events().forEach(event -> search(event.payload(), "Redis")));
+            redis.entries(key)
+                    .forEach(entry -> entry.events().forEach(event -> search(event.type(), event.payload(), "Redis")));
         }
     }
 
@@ -148,6 +149,12 @@ final class Remains {
                 at += 16 + numbers.getInt(at)) {
             search(SegmentCodec.readBlock(Arrays.copyOfRange(segment, at, at + 16 + numbers.getInt(at))), place);
         }
+    }
+
+    /** The stored type has the event's headers. */
+    private void search(String type, byte[] payload, String place) {
+        search(type.getBytes(StandardCharsets.ISO_8859_1), place);
+        search(payload, place);
     }
 
     private void search(byte[] bytes, String place) {
@@ -162,7 +169,7 @@ final class Remains {
             } catch (ArchiveException onlyLooksSo) {
                 continue;
             }
-            block.eachPart(event -> search(event.payload(), place));
+            block.eachPart(event -> search(Arrays.copyOf(event.bytes(), event.length()), place));
         }
         for (int at = text.indexOf("<<"); at >= 0; at = text.indexOf("<<", at + 1)) {
             Matcher mark = MARK.matcher(text).region(at, text.length());

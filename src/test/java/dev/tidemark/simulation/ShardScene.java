@@ -55,6 +55,7 @@ final class ShardScene extends ScriptedClient {
         model = new Model(world, plan, site);
         writers = new Writers(world, site, model);
         writers.mayAwaitArchive = false;
+        writers.sendsHeaders = false;
         site.killsStarts = false;
         world.redisReports.maxBytes = 1 << 30;
     }

@@ -96,6 +96,7 @@ class ShardSimulationTest {
                 "erasures before a cursor",
                 "reads beside an erasure",
                 "filtered reads",
+                "events with headers",
                 "followed events",
                 "wake-ups of parked pages",
                 "drained groups",

@@ -40,6 +40,7 @@ final class Writers {
     private static final long REPEAT_MS_MAX = 600_000;
 
     private static final int FLOOD_EVENTS = 1_300;
+    private static final String ENVELOPES = "application/vnd.tidemark.events+ndjson";
 
     /** One append, with all its attempts. */
     private static final class Request {
@@ -57,6 +58,14 @@ final class Writers {
 
         long losses;
         boolean isAcknowledged;
+
+        boolean hasHeaders() {
+            return events.stream().anyMatch(event -> event.headers != null);
+        }
+
+        String type() {
+            return hasHeaders() ? ENVELOPES : "application/x-ndjson";
+        }
     }
 
     private final World world;
@@ -74,6 +83,9 @@ final class Writers {
 
     /** False if no append asks for {@code ack=archived}. */
     boolean mayAwaitArchive = true;
+
+    /** False if no event has headers. */
+    boolean sendsHeaders = true;
 
     Writers(World world, Site site, Model model) {
         this.world = world;
@@ -202,7 +214,7 @@ final class Writers {
 
     /** Appends an event through any node, as the port for Redis clients does. */
     Future<?> store(History stream, Owner.OfNode via, boolean withKey) {
-        Request request = newRequest(stream, 1);
+        Request request = newRequest(stream, 1, false);
         request.producer = withKey ? new ProducerHeaders(null, null, null, "k" + numbers) : ProducerHeaders.NONE;
         attempt(request);
         History.Sent event = request.events.get(0);
@@ -246,7 +258,7 @@ final class Writers {
 
     /** A new event, for a client that sends it in another way. */
     History.Sent newEvent(History stream) {
-        return newRequest(stream, 1).events.get(0);
+        return newRequest(stream, 1, false).events.get(0);
     }
 
     /** Appends more events than a start loads, so that the next owner must read and fold from Redis. */
@@ -308,12 +320,7 @@ final class Writers {
         for (Request part : parts) {
             Buffer lines = lines(part);
             JsonObject head = JsonObject.of(
-                    "stream",
-                    part.stream.kind.stream.value(),
-                    "content_type",
-                    "application/x-ndjson",
-                    "bytes",
-                    lines.length());
+                    "stream", part.stream.kind.stream.value(), "content_type", part.type(), "bytes", lines.length());
             if (part.producer.id() != null) {
                 head.put("producer", part.producer.id()).put("epoch", 0).put("seq", Long.valueOf(part.producer.seq()));
             }
@@ -324,15 +331,26 @@ final class Writers {
 
     private static Buffer lines(Request request) {
         Buffer lines = Buffer.buffer();
-        request.events.forEach(event -> lines.appendBytes(event.payload).appendString("\n"));
+        String head = request.eventTime == null ? "{" : "{\"time\":\"" + request.eventTime + "\",";
+        boolean inEnvelopes = request.hasHeaders();
+        request.events.forEach(
+                event -> lines.appendBuffer(inEnvelopes ? envelope(head, event) : Buffer.buffer(event.payload))
+                        .appendString("\n"));
         return lines;
+    }
+
+    private static Buffer envelope(String head, History.Sent event) {
+        String headers = event.headers == null ? "" : "\"headers\":" + event.headers + ",";
+        return Buffer.buffer(head + headers + "\"data\":")
+                .appendBytes(event.payload)
+                .appendString("}");
     }
 
     private void sendMany(List<Request> parts, boolean shared) {
         ProducerHeaders producer = shared ? ProducerHeaders.NONE : parts.get(0).producer;
         parts.forEach(this::attempt);
         ManyRequest request = new ManyRequest(
-                shared ? FramedPart.TYPE : "application/vnd.tidemark.events+ndjson",
+                shared ? FramedPart.TYPE : ENVELOPES,
                 null,
                 null,
                 shared ? framed(parts) : envelopes(parts),
@@ -377,9 +395,7 @@ final class Writers {
                 String head = "{\"stream\":\"" + part.stream.kind.stream + "\","
                         + (part.eventTime == null ? "" : "\"time\":\"" + part.eventTime + "\",");
                 if (i < part.events.size()) {
-                    body.appendString(head + "\"data\":")
-                            .appendBytes(part.events.get(i).payload)
-                            .appendString("}\n");
+                    body.appendBuffer(envelope(head, part.events.get(i))).appendString("\n");
                 } else if (i == longest && part.finish != null) {
                     body.appendString(head + "\"finish\":\"" + part.finish + "\"}\n");
                 }
@@ -395,6 +411,10 @@ final class Writers {
     }
 
     private Request newRequest(History stream, int events) {
+        return newRequest(stream, events, sendsHeaders);
+    }
+
+    private Request newRequest(History stream, int events, boolean mayHaveHeaders) {
         Request request = new Request();
         request.stream = stream;
         request.sentMs = site.owner.machine.clock().wallMs();
@@ -405,11 +425,15 @@ final class Writers {
                     ? ""
                     : world.random.longs(15).boxed().toList().toString().repeat(world.oneIn(3) ? 90 : 1);
             long dueMs = world.time.wallMs() + number % 2 * Consumers.WAIT_MS;
-            String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0) + ",\"key\":"
+            // Only the header lets such an event match the filter.
+            boolean hasHeaders = mayHaveHeaders && number % 7 == 0;
+            String payload = "{\"n\":" + number + ",\"third\":" + (number % 3 == 0 && !hasHeaders) + ",\"key\":"
                     + History.keyOf(number) + ",\"at\":" + dueMs + ",\"é\":\"" + padding + "\"}";
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
             event.above = stream.sealed;
             event.dueMs = dueMs;
+            event.headers =
+                    hasHeaders ? JsonObject.of("third", event.matches() ? "yes" : "no", "n", "\"é" + number) : null;
             request.events.add(event);
             model.sent(stream.kind).put(number, event);
         }
@@ -429,9 +453,9 @@ final class Writers {
         int member = request.member >= 0 ? request.member : request.producer.memberAmong(kind.members(), connection);
         AppendRequest append = new AppendRequest(
                 request.stream.kind.stream,
-                "application/x-ndjson",
+                request.type(),
                 null,
-                request.eventTime,
+                request.hasHeaders() ? null : request.eventTime,
                 body,
                 bodies.share(() -> {}),
                 true,
