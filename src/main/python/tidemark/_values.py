@@ -45,7 +45,7 @@ class Event:
     """The exact text of JSON or of a `str`, and None for `bytes`. A `float` in `data` keeps only about 16 digits."""
     erased: bool = field(default=False, repr=False)
     """True for the blank of an erased event."""
-    headers: Mapping[str, str] = field(default_factory=lambda: _NO_HEADERS, init=False, compare=False, repr=False)
+    headers: Mapping[str, str] = field(default_factory=lambda: _NO_HEADERS, compare=False, repr=False)
     """Read-only, with names in lower case."""
 
 

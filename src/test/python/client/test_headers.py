@@ -37,4 +37,5 @@ def test_headers_are_read_only_and_an_event_can_still_be_copied(client, stream):
         event.headers["a"] = "c"
     assert pickle.loads(pickle.dumps(event)).headers == {"a": "b"}
     assert json.loads(json.dumps(dataclasses.asdict(event)))["headers"] == {"a": "b"}
+    assert type(event)(**dataclasses.asdict(event)).headers == {"a": "b"}
     assert {event} == {tidemark.Event(event.id, event.cursor, 1, at=event.at)}

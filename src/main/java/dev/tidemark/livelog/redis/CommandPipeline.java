@@ -89,7 +89,7 @@ final class CommandPipeline {
     }
 
     static int bytesMax(Request request) {
-        long bytes = FRAME_BYTES + ((CommandImpl) request.command()).getBytes().length;
+        long bytes = (long) FRAME_BYTES + ((CommandImpl) request.command()).getBytes().length;
         List<byte[]> arguments = ((RequestImpl) request).getArgs();
         for (int i = 0; i < arguments.size(); i++) {
             bytes += FRAME_BYTES + arguments.get(i).length;
