@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Lets a process without load return heap to the system. By itself the JVM does so only when garbage is collected, and
  * a server without load doesn't collect any. The added collection is concurrent, and comes only if there was none for a
- * while. Afterwards 40 to 60 % of the heap are free. With less, G1 would mark the heap without a break.
+ * while. Afterwards at most as much heap is free as is in use.
  */
 public final class HeapReturn {
     private static final String INTERVAL = "G1PeriodicGCInterval";
@@ -33,8 +33,8 @@ public final class HeapReturn {
         try {
             HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
             if (machine != null && machine.getVMOption("UseG1GC").getValue().equals("true")) {
-                setDefault(machine, FREE_PERCENT_MIN, 40);
-                setDefault(machine, FREE_PERCENT_MAX, 60);
+                setDefault(machine, FREE_PERCENT_MIN, 20);
+                setDefault(machine, FREE_PERCENT_MAX, 50);
                 return setDefault(machine, INTERVAL, ms);
             }
         } catch (IllegalArgumentException | UnsupportedOperationException | LinkageError unknown) {
