@@ -28,6 +28,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -503,25 +504,31 @@ public final class Backup {
         Position at = Position.ZERO;
         for (StreamObjects.Range lacking : known.lacking()) {
             boolean hasGained = false;
-            for (at = Position.max(at, lacking.after()); at.isBefore(lacking.through()); ) {
-                try (ReceivedSegment received = fetchTwice(fetch, at)) {
-                    if (!received.through.isAfter(at)) {
-                        break;
-                    }
-                    // A journal that begins later begins with a snapshot, and so needs no earlier event.
-                    long gain = stream.name().isJournal()
-                                    && received.beginsAfter(at)
-                                    && !received.through.isBefore(known.through())
-                            ? 1
-                            : received.gain(known.chain(), store, stream.generation(), Position.max(at, known.erased));
+            // The server may divide the range differently now. Its segments wait here, by the positions that they
+            // follow, until one of them brings an event.
+            NavigableMap<Position, ReceivedSegment> waiting = new TreeMap<>();
+            try {
+                for (at = Position.max(at, lacking.after()); at.isBefore(lacking.through()); ) {
+                    ReceivedSegment received = fetchTwice(fetch, at);
+                    waiting.put(at, received);
+                    long gain = gain(stream, known, at, received);
                     hasGained |= gain > 0;
                     if (gain < 0 || !(hasGained || received.through.isBefore(lacking.through()))) {
                         break;
                     }
-                    beforeStoring.run();
-                    store(stream, known, at, received);
-                    bytes += received.bytes;
                     at = received.through;
+                    while (hasGained && !waiting.isEmpty()) {
+                        Map.Entry<Position, ReceivedSegment> first = waiting.pollFirstEntry();
+                        try (ReceivedSegment next = first.getValue()) {
+                            beforeStoring.run();
+                            store(stream, known, first.getKey(), next);
+                            bytes += next.bytes;
+                        }
+                    }
+                }
+            } finally {
+                for (ReceivedSegment needless : waiting.values()) {
+                    needless.close();
                 }
             }
         }
@@ -532,6 +539,18 @@ public final class Backup {
                     + " Keep this backup, and begin a new one");
         }
         return bytes;
+    }
+
+    /** The number of events after a position that only a fetched segment has; -1 if it must not be stored. */
+    private long gain(StreamId stream, BackupFolder known, Position after, ReceivedSegment received)
+            throws IOException {
+        if (!received.through.isAfter(after)) {
+            return -1;
+        }
+        // A journal that begins later begins with a snapshot, and so needs no earlier event.
+        return stream.name().isJournal() && received.beginsAfter(after) && !received.through.isBefore(known.through())
+                ? 1
+                : received.gain(known.chain(), store, stream.generation(), Position.max(after, known.erased));
     }
 
     /**
@@ -582,7 +601,8 @@ public final class Backup {
             return;
         }
         if (!stream.name().isJournal()) {
-            if (start.isAfter(known.erased)) {
+            // If stored segments span the hole, the run that stored them has reported the missing events.
+            if (start.isAfter(known.erased) && !known.spans(end, start)) {
                 report(stream.name() + " isn't complete: the server no longer has the events between "
                         + Restore.shown(stream, Position.max(end, known.erased)) + " and "
                         + Restore.shown(stream, start));

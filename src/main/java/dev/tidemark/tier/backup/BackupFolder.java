@@ -178,6 +178,14 @@ final class BackupFolder {
         return holes;
     }
 
+    /** True if readable segments cover a range, with events or with gaps. */
+    boolean spans(Position after, Position last) {
+        return !last.isAfter(through())
+                && holes().stream()
+                        .noneMatch(hole ->
+                                hole.after().isBefore(last) && hole.through().isAfter(after));
+    }
+
     /** The ranges that the server may have again: the {@link #holes}, and the segments with a gap. */
     List<Range> lacking() {
         return Stream.concat(
