@@ -106,6 +106,7 @@ class TierObjects {
     final TierList list;
     final TierDeletions deletions;
     final UnusedSegments unusedSegments;
+    final SegmentStamps stamps = new SegmentStamps(this::store);
     final Tombstones tombstones;
 
     /** The folders of the shared queues that the tier had at the start. */

@@ -47,15 +47,14 @@ public final class TierSweep {
 
     /** The stream's current segments that may have erased payloads. Any thread; doesn't block. */
     public List<SegmentChain.Part> unswept(StreamId stream, Erasure erasure) {
-        // A segment needs a sweep if applying the erasures would change the stamp in its name.
         return index.of(stream).segments().parts().stream()
-                .filter(part -> !part.range().blanked(erasure).equals(part.range()))
+                .filter(part -> objects.stamps.mayBeDue(part, erasure))
                 .toList();
     }
 
-    /** Replaces a segment by a copy with blanks. The original stays until {@link #deleteReplaced}. */
+    /** Replaces a segment by a copy with blanks, if it needs any. The original stays until {@link #deleteReplaced}. */
     public void replace(StreamId stream, SegmentChain.Part old, Erasure erasure) throws IOException {
-        if (!index.of(stream).segments().parts().contains(old)) {
+        if (!index.of(stream).segments().parts().contains(old) || !objects.stamps.isDue(old, erasure)) {
             return;
         }
         SegmentChain.Part copy = storeBlanked(old, erasure);
@@ -65,7 +64,7 @@ public final class TierSweep {
     }
 
     private SegmentChain.Part storeBlanked(SegmentChain.Part old, Erasure erasure) throws IOException {
-        StreamObjects.Range range = old.range().blanked(erasure);
+        StreamObjects.Range range = objects.stamps.blanked(old, erasure);
         BlankedSegment blanked = new BlankedSegment(new SegmentCache(objects.store(), CACHE_BYTES), old, erasure);
         ObjectStore.Stored stored = store(blanked, streamOf(old).segment(range));
         try {
@@ -107,7 +106,7 @@ public final class TierSweep {
         for (SegmentChain.Part part : list(stream)) {
             StreamObjects.Range range = part.range();
             // The segment has no erased events, or has blanks for them already.
-            if (range.blanked(erasure).equals(range)) {
+            if (!objects.stamps.isDue(part, erasure)) {
                 continue;
             }
             // Keep a segment that is in use, or that lies beyond the current segments and may yet be needed.
@@ -131,7 +130,7 @@ public final class TierSweep {
      */
     boolean sweepUnused(SegmentChain.Part part) throws IOException {
         Erasure erasure = objects.records.erasureOf(streamOf(part));
-        boolean isDue = !part.range().blanked(erasure).equals(part.range());
+        boolean isDue = objects.stamps.isDue(part, erasure);
         if (isDue) {
             removeUnused(part, erasure);
         }

@@ -75,6 +75,11 @@ public final class Segment {
                 : store.get(name, from, length);
     }
 
+    /** The key of the waypoint with which the segment begins. All its events lie after this position. */
+    public Position start() {
+        return blocks() == 0 ? through() : foot.blocks().get(0).first();
+    }
+
     /** Id of the last event. */
     public Position through() {
         return foot.through();
