@@ -283,8 +283,8 @@ public final class ParkingSubscription implements Subscription, Subscriber {
         Cursor reached = state == State.RUNNING ? cursor : parkedAt;
         close();
         // A follower with its own connection ends with its stream, even if another stream has the name by now.
-        boolean isReplaced = isWakingAlone && problem.kind() == Problem.Kind.GENERATION_CHANGED;
-        subscriber.closed(isReplaced ? ReadProblems.deleted(name) : problem, reached);
+        boolean isGone = problem.kind() == Problem.Kind.GENERATION_CHANGED || Problem.isNotFound(problem);
+        subscriber.closed(isWakingAlone && isGone ? ReadProblems.deleted(name) : problem, reached);
     }
 
     @Override
