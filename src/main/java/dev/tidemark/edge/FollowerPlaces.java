@@ -3,6 +3,7 @@ package dev.tidemark.edge;
 import dev.tidemark.runtime.Clock;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -27,6 +28,9 @@ public final class FollowerPlaces {
     private final Map<String, Set<Place>> byClient = new HashMap<>();
     /** The client that last had more than half of the places. */
     private String largest = "";
+
+    /** Ends the requests that wait without a place, oldest first. */
+    private final Set<Runnable> waiters = new LinkedHashSet<>();
 
     private int taken;
     private int takenAtStop;
@@ -94,6 +98,30 @@ public final class FollowerPlaces {
         Place any = most.iterator().next();
         any.evict.run();
         any.release();
+        return true;
+    }
+
+    /**
+     * Registers a request that waits without a place, and so may hold one of the kept connections.
+     *
+     * @param end ends the request and its connection; called on any thread, and must not block
+     */
+    public synchronized void addWaiter(Runnable end) {
+        waiters.add(end);
+    }
+
+    public synchronized void removeWaiter(Runnable end) {
+        waiters.remove(end);
+    }
+
+    /** Ends the oldest request that waits without a place, to make room for a new connection. False if there is none. */
+    public synchronized boolean endsWaiter() {
+        if (waiters.isEmpty()) {
+            return false;
+        }
+        Runnable oldest = waiters.iterator().next();
+        waiters.remove(oldest);
+        oldest.run();
         return true;
     }
 

@@ -183,7 +183,9 @@ public final class HttpEdge extends VerticleBase {
 
     private void connected(HttpConnection connection) {
         ClientConnection peer = new ClientConnection(connection, connections, options.timeouts(), wheel, clock);
-        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs()) && !follow.cutsClosingSocket()) {
+        if (!connections.admits(peer.channel, peers.values(), clock.monotonicNs())
+                && !follow.cutsClosingSocket()
+                && !connections.places.endsWaiter()) {
             connections.refusals.connectionRefused();
             peer.leaveHttp();
             var unused = peer.channel.close();

@@ -107,6 +107,70 @@ class FullHouseIT {
         }
     }
 
+    private static RawClient request(int port, String line, String body) throws IOException {
+        return new RawClient(port)
+                .send(line + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: "
+                        + body.length() + "\r\n\r\n" + body);
+    }
+
+    private static RawClient.Answer call(int port, String line) throws IOException {
+        try (RawClient client = request(port, line, "")) {
+            return client.answer();
+        }
+    }
+
+    @Test
+    void consumersAndLongPollsAreRefusedAndWaitingTakesShutNobodyOut() throws Exception {
+        String group = "/v1/streams/jobs/groups/g";
+        List<RawClient> takes = new ArrayList<>();
+        try (ServerProcess server = ServerProcess.start(dir, Map.of("TIDEMARK_LIMITS_CONNECTIONS", "100"))) {
+            int port = URI.create(server.url()).getPort();
+            appendAndReceive(port, 0);
+            assertEquals(201, call(port, "PUT /v1/streams/jobs").status());
+            assertEquals(201, call(port, "PUT " + group).status());
+            for (int i = 0; i < 90; i++) {
+                assertEquals("hello", open(port, ROOM + "/subscribe").getString("type"));
+            }
+            assertTrue(open(port, group + "/subscribe?consumer=a").getInteger("retry_after_ms") >= 1_000);
+            RawClient.Answer poll = call(port, "GET /v1/stream/room?offset=now&live=long-poll");
+            assertEquals(503, poll.status());
+            assertTrue(poll.text().contains("limits.connections"), poll.text());
+
+            String take = "POST " + group + "/take";
+            String body = "{\"wait\":\"30s\",\"consumer\":\"worker%d\"}";
+            takes.add(request(port, take, body.formatted(0)));
+            Waiting.await().until(() -> call(port, "GET " + group).text().contains("worker0"));
+            // Further takes fill the kept connections, until the oldest has to leave.
+            Waiting.await().until(() -> {
+                takes.add(request(port, take, body.formatted(takes.size())));
+                return takes.get(0).in.available() > 0;
+            });
+            appendAndReceive(port, 1);
+            RawClient.Answer oldest = takes.get(0).answer();
+            assertEquals(503, oldest.status(), oldest.text());
+            assertTrue(oldest.text().contains("limits.connections"), oldest.text());
+            closePages();
+        } finally {
+            for (RawClient take : takes) {
+                take.close();
+            }
+        }
+    }
+
+    @Test
+    void aParkedPageLearnsThatItsRoomWasDeleted() throws Exception {
+        Map<String, String> young = Map.of("TIDEMARK_MEMORY_IDLE_AFTER", "1s", "TIDEMARK_ARCHIVE_YOUNG_BYTES", "64KiB");
+        try (ServerProcess server = ServerProcess.start(dir, young)) {
+            int port = URI.create(server.url()).getPort();
+            assertEquals(201, call(port, "PUT " + ROOM).status());
+            assertEquals("hello", open(port, ROOM + "/subscribe").getString("type"));
+            Waiting.await().until(() -> call(port, "GET /metrics").text().contains("tidemark_streams_idle 1"));
+            server.api().delete("room");
+            assertEquals("stream 'room' was deleted", news(pages.get(0)).getString("detail"));
+            closePages();
+        }
+    }
+
     @Test
     @EnabledForJreRange(maxVersion = 25, disabledReason = "a later Java protects the final field that holds it")
     void aPageDoesNotKeepItsRequest() throws Exception {

@@ -372,6 +372,21 @@ class ForwardingIT {
     }
 
     @Test
+    void aForwardedFollowerWithoutAPlaceIsCutOffAndTheLiveOneStays() throws Exception {
+        try (EdgeFixture full = new EdgeFixture(
+                EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 2, true)) {
+            full.reads.stream("s").with("0");
+            full.shards.takesCalls = false;
+            try (RawWebSocket live = new RawWebSocket(full.port, SUBSCRIBE).open();
+                    RawClient refused = full.raw().send(FOLLOW)) {
+                assertTrue(refused.isClosedByServer());
+                full.subscription().hello();
+                assertEquals("hello", live.message().getString("type"));
+            }
+        }
+    }
+
+    @Test
     void aNodeThatStopsAnswersWhatItHasBegunAndLeavesSubscribers() throws Exception {
         CompletableFuture<Void> stopped;
         try (RawWebSocket socket = new RawWebSocket(edge.port, SUBSCRIBE).open();

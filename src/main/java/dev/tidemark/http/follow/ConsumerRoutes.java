@@ -15,6 +15,8 @@ import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.group.GroupRequest;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.TimingWheel;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -70,11 +72,17 @@ public final class ConsumerRoutes {
                 waiting.checkRight();
                 return Math.min(TimingWheel.IDLE, exchange.caller().validNs());
             });
+            Context own = Vertx.currentContext();
+            Runnable makeRoom = () -> own.runOnContext(there -> waiting.makeRoom());
+            if (counts) {
+                follow.places.addWaiter(makeRoom);
+            }
             waiting.start(() -> {
                 takes.remove(waiting);
                 alarm.cancel();
                 if (counts) {
                     limits.unsubscribe(client);
+                    follow.places.removeWaiter(makeRoom);
                 }
             });
             return waiting.acknowledged;

@@ -8,6 +8,7 @@ import dev.tidemark.group.Settle;
 import dev.tidemark.group.Take;
 import dev.tidemark.group.Taken;
 import dev.tidemark.http.exchange.Exchange;
+import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.group.GroupJson;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxContexts;
@@ -107,6 +108,16 @@ final class WaitingTake {
             withdraw();
             exchange.refuse(missing);
         }
+    }
+
+    /** Ends the wait and the connection. The take is refused, because a client would come back at once after an empty response. */
+    void makeRoom() {
+        if (exchange.hasEnded() || exchange.isResponding()) {
+            return;
+        }
+        exchange.refuseAndClose(ProblemJson.of(Problem.unavailable(
+                Problem.Stored.UNKNOWN, "there are too many connections (limits.connections); repeat the take")));
+        withdraw();
     }
 
     /** Ends the wait. A client that is still connected gets a response without events. */
