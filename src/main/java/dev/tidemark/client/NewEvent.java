@@ -78,7 +78,7 @@ public final class NewEvent {
 
     /** Returns a copy of this event with one more header; see {@link #withHeaders}. */
     public NewEvent withHeader(String name, String value) {
-        return withHeaders(Map.of(name, value));
+        return withHeaders(Map.of(name, Objects.requireNonNull(value, name)));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.tidemark.runtime.Clock;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -130,10 +131,19 @@ public final class FollowerPlaces {
         return "there are too many connections: all " + max + " places for followers are taken (limits.connections)";
     }
 
+    /** For health: the reason of a refusal in the last minute, if there was one. */
+    public synchronized List<String> warnings() {
+        return hasRefusedLately(clock.monotonicNs()) ? List.of(refusal()) : List.of();
+    }
+
+    private boolean hasRefusedLately(long nowNs) {
+        return hasRefused && nowNs - lastRefusalNs <= 2 * RETRY_MS_MAX * 1_000_000;
+    }
+
     /** Records a refusal, and returns a random wait for its client. The wait grows while refusals go on. */
     public synchronized long retryMsWhenFull() {
         long nowNs = clock.monotonicNs();
-        if (!hasRefused || nowNs - lastRefusalNs > 2 * RETRY_MS_MAX * 1_000_000) {
+        if (!hasRefusedLately(nowNs)) {
             firstRefusalNs = nowNs;
         }
         hasRefused = true;

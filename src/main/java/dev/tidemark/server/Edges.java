@@ -114,7 +114,11 @@ final class Edges {
 
     /** See {@link AccessControl#warnings}. */
     List<String> warnings() {
-        return Stream.concat(access.warnings().stream(), limits.warnings().stream())
+        return Stream.concat(
+                        Stream.of(access.warnings(), limits.warnings()),
+                        edges.stream().map(edge -> edge.connections.places.warnings()))
+                .flatMap(List::stream)
+                .distinct()
                 .toList();
     }
 

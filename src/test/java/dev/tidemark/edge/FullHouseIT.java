@@ -98,6 +98,7 @@ class FullHouseIT {
             }
             appendAndReceive(port, 1);
             Waiting.await().until(() -> open(port, "/v1/subscribe").getInteger("retry_after_ms") > 2_000);
+            assertTrue(server.api().get("/health/ready").text().contains("all 90 places"));
             pages.remove(0).close();
             Waiting.await()
                     .until(() ->

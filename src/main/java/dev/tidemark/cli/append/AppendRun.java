@@ -581,7 +581,9 @@ public final class AppendRun {
     /** Replaces the server's hint, which is about headers and parameters, with one about this command's options. */
     private String withOwnHint(String message, TidemarkException refused) {
         String theirs = refused.field("hint");
-        String ours = refused.field("line") == null ? null : advice.ofRefusal(refused.status());
+        // The lines of envelopes are ours, so a header is at fault, and not the input's format.
+        boolean isOfHeader = headers.length > 0 && message.contains("header");
+        String ours = refused.field("line") == null || isOfHeader ? null : advice.ofRefusal(refused.status());
         boolean replaces = theirs != null && (ours != null || refused.status() == 413);
         return (replaces ? message.replace("; " + theirs, "") : message) + (ours == null ? "" : "; " + ours);
     }

@@ -122,10 +122,8 @@ public final class EncodingCache {
     private Encoded of(@Nullable StreamName stream, List<Slice> events) {
         for (Encoded encoded : cached) {
             if (encoded.list == events && Objects.equals(encoded.stream, stream)) {
-                if (encoded != cached.peekFirst()) {
-                    cached.remove(encoded);
-                    cached.addFirst(encoded);
-                }
+                cached.remove(encoded);
+                cached.addFirst(encoded);
                 return encoded;
             }
         }
