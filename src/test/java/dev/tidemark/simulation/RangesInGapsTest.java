@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -60,6 +61,11 @@ class RangesInGapsTest {
 
     /** Appends an unfolded event to one of two stripes, and many to the other. Later appends go to the first stripe again. */
     private static Position appendBeforeManyOthers(ShardScene s, int others) throws IOException {
+        return appendBeforeManyOthers(s, others, event -> {});
+    }
+
+    private static Position appendBeforeManyOthers(ShardScene s, int others, Consumer<Position> beforeOthers)
+            throws IOException {
         s.create("s", Map.of("stripes", 2));
         Position first = s.append("s", "first");
         String own = s.connection;
@@ -73,6 +79,7 @@ class RangesInGapsTest {
         Position lost = s.append("s", "lost");
         s.run(2_000);
         s.connection = other;
+        beforeOthers.accept(lost);
         var unused = s.flood("s", others);
         s.connection = own;
         return lost;
@@ -146,12 +153,10 @@ class RangesInGapsTest {
     @Test
     void theFoldPassesAHoleInAQuietStripe() throws Exception {
         ShardScene.play(Plan.Kind.SERVER, "memory.max=1MiB " + ShardScene.FOLDERS, s -> {
-            Position lost = appendBeforeManyOthers(s, 30_000);
-            StripeId key = keyOf(s, lost);
-            s.runUntil(
-                    "the event has left memory",
-                    () -> !s.kept("s").snapshot(key.index()).floor().isBefore(lost));
-            s.world.redis.removeByOthers(key, lost);
+            // The others push the event out of memory. Their fold must not find it in Redis either.
+            Position lost =
+                    appendBeforeManyOthers(s, 30_000, event -> s.world.redis.removeByOthers(keyOf(s, event), event));
+            assertFalse(s.kept("s").snapshot(keyOf(s, lost).index()).floor().isBefore(lost));
             s.world.freeBytes = World.ROOMY_BYTES;
             s.run(20_000);
             s.fold("s");
