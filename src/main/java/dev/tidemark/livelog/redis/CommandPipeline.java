@@ -48,6 +48,8 @@ final class CommandPipeline {
     CommandPipeline(RedisConnection connection, @Nullable Handler<Response> pushes, Handler<Throwable> onFailure) {
         this.socket = socketOf(connection);
         this.onFailure = onFailure;
+        // Commands that responses have caused leave before the loop's other tasks, so that Redis has work meanwhile.
+        socket.readCompletionHandler(read -> flush());
         // The client passes on each message for which it has no command of its own.
         connection.handler(message -> {
             if (pushes != null && message != null && message.type() == ResponseType.PUSH) {
