@@ -32,7 +32,7 @@ public final class Headers {
 
     /** The length of the object at the end of a stored type; 0 without headers. */
     public static int bytes(String type) {
-        int tab = type.endsWith("}") ? type.indexOf('\t') : -1;
+        int tab = !type.equals(ContentType.JSON) && type.endsWith("}") ? type.indexOf('\t') : -1;
         return tab < 1 ? 0 : type.length() - tab - 1;
     }
 
