@@ -11,7 +11,7 @@ import java.lang.management.ManagementFactory;
 public final class HeapPeaks {
     private static final long PERIOD_MS = 15_000;
     /** Pauses in a period below which the heap hasn't grown. */
-    private static final long PEAK_MS_MIN = PERIOD_MS / 50;
+    private static final long PEAK_MS_MIN = PERIOD_MS / 100;
     /** The first collection finds the garbage, and only the second sees the regions that have been freed since. */
     private static final int COLLECTIONS = 2;
 

@@ -12,7 +12,8 @@ class HeapPeaksTest {
     @CsvSource({
         "3000 2000 700 700 700 700, --xx--",
         "900 1000 800 900 1000 700, ------",
-        "100 200 10 0 0 0, ------",
+        "100 140 10 0 0 0, ------",
+        "60 200 60 60 60 60, --xx--",
         "3000 100 100 3000 100 100, -xx-xx"
     })
     void twoCollectionsFollowEachPeakAndNoneASteadyLoad(String pausesMs, String expected) {
