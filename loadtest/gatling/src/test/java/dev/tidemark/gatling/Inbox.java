@@ -4,7 +4,7 @@ import io.gatling.http.action.ws.WsInboundMessage;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** What one subscriber got: its room's events, each once, in the order of their ids, and nothing that says otherwise. Its session owns it. */
+/** One subscriber's messages: its room's events, each once, in the order of their ids, and nothing that says otherwise. Its session owns it. */
 final class Inbox {
     private static final String EVENT = "{\"type\":\"event\",\"id\":\"";
     private static final int ID_LENGTH = "EVT".length() + 11;

@@ -71,7 +71,7 @@ final class ClientsRun {
     }
 
     private record Row(String name, String title, Load load) {
-        /** Whether each turn starts a new program. */
+        /** True if each turn starts a new program. */
         boolean isFirst() {
             return name.endsWith("-first");
         }
