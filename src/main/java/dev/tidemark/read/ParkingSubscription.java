@@ -356,7 +356,7 @@ public final class ParkingSubscription implements Subscription, Subscriber {
 
     @Override
     public boolean liveLogReachable() {
-        return state == State.RUNNING && running != null ? running.liveLogReachable() : retries == 0;
+        return (state == State.RUNNING && running != null) ? running.liveLogReachable() : retries == 0;
     }
 
     @Override
