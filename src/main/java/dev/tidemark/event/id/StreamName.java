@@ -194,7 +194,7 @@ public record StreamName(String value) implements Comparable<StreamName> {
      * @throws Problem {@link Problem.Kind#BAD_REQUEST}
      */
     public void checkNew() {
-        if (!isJournal() && !toString().equals(value)) {
+        if (!isJournal() && value.chars().anyMatch(c -> Problem.isHidden((char) c))) {
             throw Problem.badParameter(
                     "stream",
                     "a new stream can't be called '" + this

@@ -52,6 +52,14 @@ class StreamNameTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0xad, 0x200b, 0x200d, 0x2060, 0x3164, 0xfeff})
+    void otherInvisibleCharactersAreAllowedAndShownEscaped(int invisible) {
+        StreamName name = new StreamName("a" + (char) invisible + "b");
+        name.checkNew();
+        assertEquals(String.format("a\\u%04xb", invisible), name.toString());
+    }
+
     @Test
     void twoHundredBytesAreTheMost() {
         assertEquals("é".repeat(100), new StreamName("é".repeat(100)).value());
