@@ -21,6 +21,7 @@ final class NextBuild {
 
             public final class StoredFormat {
                 public static int newest() { return %1$d; }
+                public static int ofStreamsIn(int directoryFormat) { return directoryFormat; }
 
                 public static int of(dev.tidemark.event.settings.Setting setting) { return setting.key().equals("late") ? %1$d : 1; }
 

@@ -45,6 +45,7 @@ import java.io.IOException;
 import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -317,7 +318,11 @@ class ShardIT {
         Host old = owner(1);
         assertEquals(201, old.produce(0, "1").status());
         await(old.shards.flush(0));
+        // A file takes the folder's place, and later a link takes the file's, so that no upload creates the folder
+        // anew.
+        Path link = Files.createSymbolicLink(data.resolve("link"), data.resolve("away"));
         Files.move(data.resolve("tier"), data.resolve("away"));
+        Files.createFile(data.resolve("tier"));
         String key = redis.ask("KEYS", "*:live").get(0);
         var unused = redis.ask("COPY", key, "older");
         assertEquals(201, old.produce(1, "2").status());
@@ -327,18 +332,17 @@ class ShardIT {
         Waiting.await().until(tier::hasUrgent);
 
         if (tierIsBack) {
-            Files.move(data.resolve("away"), data.resolve("tier"));
+            Files.move(link, data.resolve("tier"), StandardCopyOption.ATOMIC_MOVE);
             await(old.shards.stop(0, true));
         } else {
             assertThrows(CompletionException.class, () -> await(old.shards.stop(0, true)));
-            Files.move(data.resolve("away"), data.resolve("tier"));
+            Files.move(link, data.resolve("tier"), StandardCopyOption.ATOMIC_MOVE);
         }
         List<String> read = owner(2).api.lines(Api.stream("orders") + "/events").stream()
                 .filter(line -> !"end".equals(line.getString("type")))
                 .map(line -> String.valueOf(line.getValue("data", line.getValue("reason"))))
                 .toList();
-        // The next owner sees that Redis has lost something, and can't know that the tier has all of it.
-        assertEquals(tierIsBack ? List.of("1", "2", "lost") : List.of("1", "lost"), read);
+        assertEquals(tierIsBack ? List.of("1", "2") : List.of("1", "lost"), read);
     }
 
     @Test

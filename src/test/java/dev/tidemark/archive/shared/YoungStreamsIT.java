@@ -129,7 +129,8 @@ class YoungStreamsIT {
             assertEquals(201, api.put("empty", "{}").status());
             assertEquals(201, api.put("striped", "{\"stripes\":2}").status());
             try (Follower follower = Follower.of(server.url(), "followed", "after=earliest")) {
-                awaitIdle(api, 4);
+                // A parked follower doesn't keep its stream awake.
+                awaitIdle(api, 5);
                 assertEquals(201, api.append("followed", List.of("21")).status());
                 assertEquals(21, follower.awaitEvents(21).size());
             }

@@ -19,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -127,7 +128,12 @@ class JournalsIT {
             server.assertCleanLog();
             assertReadable(String.join("\n", server.log()));
         }
-        assertChecked(verify("--backup", "backup"));
+        assertChecked(
+                verify("--backup", "backup"),
+                "anew (journal of groups) (deleted)",
+                "deleted (deleted)",
+                "deleted (journal of groups) (deleted)",
+                "without (journal of groups) (deleted)");
         assertEnds("4 streams restored", restore("backup", "restored"));
         assertChecked(verify("--data", "restored"));
         try (ServerProcess restored = ServerProcess.start(dir.resolve("restored"))) {
@@ -143,16 +149,13 @@ class JournalsIT {
         assertOnlyWholeJournalsOfRestoredStreamsCount();
     }
 
-    private static void assertChecked(Command verified) {
+    private static void assertChecked(Command verified, String... deleted) {
+        List<String> expected = new ArrayList<>(List.of(
+                "anew", "anew (journal of groups)", "orders/ü", "orders/ü (journal of groups)", "plain", "without"));
+        expected.addAll(List.of(deleted));
+        expected.add("4 streams");
         assertEquals(
-                List.of(
-                        "anew",
-                        "anew (journal of groups)",
-                        "orders/ü",
-                        "orders/ü (journal of groups)",
-                        "plain",
-                        "without",
-                        "4 streams"),
+                expected,
                 assertEnds("4 streams: all good", verified).lines().stream()
                         .map(line -> line.split(":", 2)[0])
                         .toList());
@@ -168,9 +171,20 @@ class JournalsIT {
         Command verified = verify("--backup", "backup", "orders/ü");
         assertEquals(1, verified.exit());
         assertTrue(verified.text().contains("(journal of groups): damage: no segment has"), verified::text);
+        // The backup's list knows the missing stream, which comes back as a gap.
+        Command listed = restore("backup", "listed");
+        assertEquals(1, listed.exit());
+        assertTrue(listed.text().endsWith("4 streams restored, 2 with damage\n"), listed::text);
+        try (ServerProcess server = ServerProcess.start(dir.resolve("listed"))) {
+            JsonObject gap = server.api().lines(Api.stream("anew") + "/events").get(0);
+            assertEquals("lost", gap.getString("reason"), gap::encode);
+        }
+
+        Files.delete(contentList());
         Command restored = restore("backup", "some");
         assertEquals(1, restored.exit());
-        assertTrue(restored.text().endsWith("3 streams restored, 1 with damage\n"), restored::text);
+        assertTrue(restored.err().contains("the list in contents/ is missing"), restored::err);
+        assertTrue(restored.text().endsWith("3 streams restored, 2 with damage\n"), restored::text);
         assertFalse(restored.text().contains("anew"), restored::text);
     }
 
@@ -188,6 +202,8 @@ class JournalsIT {
             assertEnds("1 stream: ", backUp(server.api()));
             server.terminate();
         }
+        Path firstList = contentList();
+        byte[] listed = Files.readAllBytes(firstList);
         // The first change of each run writes a snapshot, into a file of its own. Two snapshots stay.
         for (int run = 1; run < 4; run++) {
             try (ServerProcess server = ServerProcess.start(dir.resolve("data"), hoursAgo(12 - 3 * run))) {
@@ -226,8 +242,18 @@ class JournalsIT {
         for (Path later : segments.subList(1, segments.size())) {
             Files.delete(later);
         }
+        assertEquals(1, restore("backup", "spoiled").exit());
+        // Such a run hasn't stored its list.
+        Files.delete(contentList());
+        Files.write(firstList, listed);
         assertEnds("1 stream restored", restore("backup", "interrupted"));
         assertLoads(first, group, "interrupted", Map.of());
+    }
+
+    private Path contentList() throws IOException {
+        try (Stream<Path> lists = Files.list(dir.resolve("backup/contents"))) {
+            return lists.findFirst().orElseThrow();
+        }
     }
 
     private Map<String, String> hoursAgo(int hours) {
