@@ -3,9 +3,12 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
-import { TIMES } from '../../main/resources/web/client/network.js';
-import * as client from '../../main/resources/web/tidemark.js';
 
+const build = process.env.DRIVER_BUILD;
+/** @type {typeof import('../../main/resources/web/tidemark.js')} */
+const client = await import(`${build ?? '../../..'}/src/main/resources/web/tidemark.js`);
+// Another build keeps its own times.
+const { TIMES } = build ? { TIMES: { answer: 0 } } : await import('../../main/resources/web/client/network.js');
 const useFetch = process.argv[2] === 'fetch' || undefined;
 const speedup = Number(process.env.DRIVER_SPEEDUP ?? 1);
 if (speedup > 1) {
@@ -36,8 +39,9 @@ const commands = {
         print({ waiting: true });
         await waitAt(gate);
       }
-      if (base64 === undefined) calls.push(client.append(stream, data, { ...options, eventHeaders }));
-      else calls.push(client.append(stream, Buffer.from(base64, 'base64'), { ...options, eventHeaders, contentType: 'application/octet-stream' }));
+      const own = { ...options, ...eventHeaders && { eventHeaders } };
+      if (base64 === undefined) calls.push(client.append(stream, data, own));
+      else calls.push(client.append(stream, Buffer.from(base64, 'base64'), { ...own, contentType: 'application/octet-stream' }));
     }
     await Promise.allSettled(calls);
     await Promise.all(calls);
@@ -65,7 +69,7 @@ const commands = {
   },
 
   async tail({ stream, n, deadline_ms: deadlineMs }, server) {
-    (await client.tail(stream, n, { ...server, deadlineMs })).events.filter(event => !event.finish).forEach(print);
+    (await client.tail(stream, n, { ...server, ...deadlineMs !== undefined && { deadlineMs } })).events.filter(event => !event.finish).forEach(print);
   },
 
   async read({ stream, after }, server) {

@@ -14,7 +14,6 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import tidemark
-from tidemark._network import TIMES
 
 
 def say(**line):
@@ -27,7 +26,7 @@ def show(event, brief=False):
     payload = (
         {"base64": base64.b64encode(event.data).decode()} if isinstance(event.data, bytes) else {"data": event.data}
     )
-    if event.headers:
+    if getattr(event, "headers", None):
         payload["headers"] = event.headers
     say(id=event.id, cursor=event.cursor, deliveries=event.deliveries, **({} if brief else payload))
 
@@ -59,7 +58,9 @@ async def append(client, command, events):
     options["fail_if_replaced"] = command.get("strict")
     values = [base64.b64decode(event["base64"]) if "base64" in event else event["data"] for event in events]
     calls = [
-        client.append(command["stream"], value, headers=event.get("headers"), **options)
+        client.append(
+            command["stream"], value, **options, **({"headers": event["headers"]} if "headers" in event else {})
+        )
         for value, event in zip(values, events, strict=True)
     ]
     await asyncio.gather(*map(result, calls))
@@ -192,8 +193,15 @@ async def run(command):
     await result(client.aclose() if is_async else client.close())
 
 
-if __name__ == "__main__":
+def shorten_times(speedup):
+    from tidemark._network import TIMES
+
     for field in dataclasses.fields(TIMES):
-        setattr(TIMES, field.name, getattr(TIMES, field.name) / int(os.environ.get("DRIVER_SPEEDUP", "1")))
+        setattr(TIMES, field.name, getattr(TIMES, field.name) / speedup)
+
+
+if __name__ == "__main__":
+    if "DRIVER_SPEEDUP" in os.environ:
+        shorten_times(int(os.environ["DRIVER_SPEEDUP"]))
     for line in sys.stdin:
         asyncio.run(run(json.loads(line)))

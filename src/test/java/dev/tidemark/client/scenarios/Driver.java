@@ -45,14 +45,15 @@ import org.opentest4j.TestAbortedException;
  *
  * A gate is a path. A handler, or the writer before event {@code gate_at}, prints its line and waits until that file exists. With
  * {@code warm_gate}, any command first reads the tail of the stream {@code warm} 8 times at once, and then waits like that. The variable {@code DRIVER_SPEEDUP}
- * divides the client's own time limits.
+ * divides the client's own time limits. The drivers also run with the clients of earlier releases, so they touch a newer feature only if a
+ * command needs it.
  *
  * <p>Each of the {@code calls} is a stream and a text, and appends an array of that text. Of n callers, each makes every nth call and waits
  * for it. With 0, one caller makes all without waiting. The last line has the {@code outcomes}, and the {@code most_open} calls at a time.
  */
-final class Driver implements AutoCloseable {
+public final class Driver implements AutoCloseable {
     final String name;
-    final FaultyProxy proxy;
+    public final FaultyProxy proxy;
     final String url;
 
     private final LineProgram program;
@@ -91,6 +92,23 @@ final class Driver implements AutoCloseable {
         return drivers;
     }
 
+    /** Starts one driver with the client of any build, which is a folder with the sources and {@code target/tidemark.jar}. */
+    public static Driver ofBuild(Path build, String name, Supplier<String> serverUrl, Path tokenFile)
+            throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of("DRIVER_BUILD=" + build, "PYTHONPATH=" + build.resolve("src/main/python")));
+        command.addAll(
+                switch (name) {
+                    case "java" -> JavaDriver.launchWith(build.resolve("target/tidemark.jar"));
+                    case "python" -> pythonScript("blocking");
+                    default -> all().get(name).get();
+                });
+        if (name.equals("javascript")) {
+            command.add(0, "NODE_OPTIONS=--experimental-websocket --no-warnings");
+        }
+        return new Driver(name, command, serverUrl, tokenFile, new Entrance());
+    }
+
     interface Scenario {
         void run(Driver client, String stream) throws Throwable;
     }
@@ -118,13 +136,16 @@ final class Driver implements AutoCloseable {
     }
 
     private static List<String> python(String kind) {
-        String python = Python.forTheClient();
-        return List.of(
-                "env", "PYTHONPATH=src/main/python", python, "-B", "src/test/python/client/scenario_driver.py", kind);
+        return Stream.concat(Stream.of("env", "PYTHONPATH=src/main/python"), pythonScript(kind).stream())
+                .toList();
+    }
+
+    private static List<String> pythonScript(String kind) {
+        return List.of(Python.forTheClient(), "-B", "src/test/python/client/scenario_driver.py", kind);
     }
 
     /** Begins a command. The fields are names and values in turn. */
-    void begin(String op, String stream, Object... fields) throws IOException {
+    public void begin(String op, String stream, Object... fields) throws IOException {
         JsonObject command =
                 JsonObject.of("op", op, "stream", stream).put("url", url).put("token_file", tokenFile.toString());
         for (int i = 0; i < fields.length; i += 2) {
@@ -148,7 +169,7 @@ final class Driver implements AutoCloseable {
     }
 
     /** Waits for the last line of the command. */
-    JsonObject end() {
+    public JsonObject end() {
         return await(line -> line.containsKey("done") || line.containsKey("error"));
     }
 
@@ -175,7 +196,8 @@ final class Driver implements AutoCloseable {
         return program.lines().stream().skip(linesBefore).toList();
     }
 
-    private List<JsonObject> printed() {
+    /** The JSON lines of the last command so far. */
+    public List<JsonObject> printed() {
         return lines().stream()
                 .filter(line -> line.startsWith("{"))
                 .map(JsonObject::new)

@@ -26,16 +26,21 @@ import java.util.regex.Pattern;
 
 /**
  * Gives a client one address across restarts. Like nginx, it passes a request on once the whole has arrived. A path may begin with {@code /as/NAME}, to look like another server. Fault model: a response is swallowed; the line is
- * slow; open connections go silent, or close at their next request; streamed responses are buffered; a size is refused; the proxy responds in the server's place.
+ * slow; open connections go silent, or close at their next request; streamed responses are buffered; a size is refused; the proxy responds in the server's place,
+ * before or after the server has got the request.
  */
-final class FaultyProxy extends TcpProxy {
+public final class FaultyProxy extends TcpProxy {
     private record Loss(String text, Runnable meanwhile) {}
+
+    private record Replacement(int bodyBytesMin, int status) {}
 
     private static final class Link {
         final Socket client;
         volatile boolean isDead;
         volatile boolean closesAtRequest;
         volatile boolean hasClientLeft;
+        /** 0 to pass the server's response. */
+        volatile int replacedBy;
 
         Link(Socket client) {
             this.client = client;
@@ -59,6 +64,7 @@ final class FaultyProxy extends TcpProxy {
 
     private final Supplier<String> serverUrl;
     private final AtomicReference<Loss> planned = new AtomicReference<>();
+    private final AtomicReference<Replacement> replacement = new AtomicReference<>();
     private final AtomicLong responseBytes = new AtomicLong();
 
     private final Set<Link> links = ConcurrentHashMap.newKeySet();
@@ -78,6 +84,11 @@ final class FaultyProxy extends TcpProxy {
         super(listener);
         this.serverUrl = serverUrl;
         start();
+    }
+
+    /** A proxy for plain HTTP, without a driver. */
+    public static FaultyProxy before(Supplier<String> serverUrl) throws IOException {
+        return new FaultyProxy(serverUrl, new Entrance().listen());
     }
 
     /** Loses the next response that contains the text. Its client waits until {@code meanwhile} has run. */
@@ -108,8 +119,13 @@ final class FaultyProxy extends TcpProxy {
         bodyBytesMax = bytesMax;
     }
 
+    /** Passes on the next request with so large a body, and replaces its response with a page. */
+    public void replaceResponse(int bodyBytesMin, int status) {
+        replacement.set(new Replacement(bodyBytesMin, status));
+    }
+
     /** Cuts the open connections, and responds to the next requests with a page. */
-    void standIn(int status, int requests) {
+    public void standIn(int status, int requests) {
         standInStatus = status;
         strikes.set(0);
         standIns.set(requests);
@@ -118,16 +134,17 @@ final class FaultyProxy extends TcpProxy {
         }
     }
 
-    boolean hasEndedStandIn() {
+    public boolean hasEndedStandIn() {
         return standIns.get() == 0;
     }
 
     /** Ends these faults. */
-    void heal() {
+    public void heal() {
         bytesPerSecond = 0;
         buffers = false;
         bodyBytesMax = Integer.MAX_VALUE;
         standIns.set(0);
+        replacement.set(null);
         ofNextRequest.set(null);
         strikes.set(0);
         for (Link link : links) {
@@ -138,7 +155,7 @@ final class FaultyProxy extends TcpProxy {
     }
 
     /** True if a request has met one of these faults. */
-    boolean hasStruck() {
+    public boolean hasStruck() {
         return strikes.get() > 0;
     }
 
@@ -152,7 +169,7 @@ final class FaultyProxy extends TcpProxy {
     }
 
     /** The end of what the client got, for the message of a failure. */
-    synchronized String lastResponses() {
+    public synchronized String lastResponses() {
         return lastResponses.toString();
     }
 
@@ -209,6 +226,10 @@ final class FaultyProxy extends TcpProxy {
                 link.client.getOutputStream().write(PAGE.formatted(status).getBytes(ISO_8859_1));
                 return;
             }
+            Replacement due = replacement.get();
+            if (due != null && bytes >= due.bodyBytesMin() && replacement.compareAndSet(due, null)) {
+                link.replacedBy = due.status();
+            }
             server.write(head.replaceFirst(" /as/[^/ ]+", " ").getBytes(ISO_8859_1));
             server.write(body);
             if (UNFRAMED.matcher(head).find()) {
@@ -248,6 +269,13 @@ final class FaultyProxy extends TcpProxy {
         boolean holds = false;
         for (int length;
                 (length = server.read(buffer, 0, bytesPerSecond > 0 ? 4 << 10 : buffer.length)) >= 0 && !losesAll; ) {
+            if (link.replacedBy != 0) {
+                strikes.incrementAndGet();
+                link.client
+                        .getOutputStream()
+                        .write(PAGE.formatted(link.replacedBy).getBytes(ISO_8859_1));
+                return;
+            }
             String text = new String(buffer, 0, length, ISO_8859_1);
             Loss loss = planned.get();
             if (loss != null && text.contains(loss.text()) && planned.compareAndSet(loss, null)) {

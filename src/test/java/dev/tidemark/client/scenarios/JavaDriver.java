@@ -25,6 +25,7 @@ import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.BufferedReader;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
@@ -51,6 +52,8 @@ import java.util.stream.Stream;
 /** Runs the commands of a {@link Driver} with the Java client's public API. Knows no scenario, and checks nothing. */
 public final class JavaDriver {
     private static final PrintStream OUT = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+    private static final boolean HAS_HEADERS = Stream.of(Event.class.getMethods())
+            .anyMatch(method -> method.getName().equals("headers"));
 
     private final JsonObject command;
     private final String stream;
@@ -60,9 +63,10 @@ public final class JavaDriver {
     private JavaDriver(JsonObject command, HttpClient http) {
         this.command = command;
         stream = command.getString("stream");
-        TidemarkClient.Builder builder = ShortTimes.of(
-                TidemarkClient.builder(command.getString("url")),
-                Integer.parseInt(System.getenv().getOrDefault("DRIVER_SPEEDUP", "1")));
+        TidemarkClient.Builder builder = TidemarkClient.builder(command.getString("url"));
+        if (System.getenv("DRIVER_SPEEDUP") != null) {
+            builder = ShortTimes.of(builder, Integer.parseInt(System.getenv("DRIVER_SPEEDUP")));
+        }
         if (command.getBoolean("one_try", false)) {
             builder.retryIf(failure -> false).answerWithin(Waiting.DEADLINE);
         }
@@ -75,13 +79,22 @@ public final class JavaDriver {
 
     /** The heap is small, so that a client which buffers for a slow reader fails. */
     static List<String> launch(String transport) {
+        return launch(transport, System.getProperty("java.class.path"));
+    }
+
+    /** The same with the client in that jar. */
+    static List<String> launchWith(Path jar) {
+        return launch("sockets", jar + File.pathSeparator + System.getProperty("java.class.path"));
+    }
+
+    private static List<String> launch(String transport, String classPath) {
         return List.of(
                 ServerProcess.java(),
                 TestJvms.FIRST_COMPILER,
                 "-XX:+UseSerialGC",
                 "-Xmx32m",
                 "-cp",
-                System.getProperty("java.class.path"),
+                classPath,
                 JavaDriver.class.getName(),
                 transport);
     }
@@ -335,7 +348,7 @@ public final class JavaDriver {
                                     ? Json.decodeValue(event.text())
                                     : Base64.getEncoder().encodeToString(event.payload()));
         }
-        if (!event.headers().isEmpty()) {
+        if (HAS_HEADERS && !event.headers().isEmpty()) {
             line.put("headers", event.headers());
         }
         OUT.println(event.deliveries() == 0 ? line : line.put("deliveries", event.deliveries()));
