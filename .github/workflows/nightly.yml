@@ -25,8 +25,8 @@ jobs:
       fail-fast: false
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
-        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, copies, releases, memory, crashes,
-               young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, recipes, packages]
+        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, copies, releases, twins, memory,
+               crashes, young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, recipes, packages]
     env:
       SEED: ${{ inputs.seed }}
       # The checkout belongs to another user than the container's.
@@ -36,7 +36,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The part releases builds older commits.
+          # The parts releases and twins build older commits.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
       - run: .ci/install

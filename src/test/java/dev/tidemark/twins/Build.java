@@ -1,0 +1,28 @@
+package dev.tidemark.twins;
+
+import io.vertx.core.json.JsonObject;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** A folder with the sources of one commit, and its {@code target/tidemark.jar}. */
+record Build(String version, Path folder) {
+    static Build in(String folder) {
+        try {
+            Path path = Path.of(folder).toRealPath();
+            Build build = new Build(
+                    new JsonObject(Files.readString(path.resolve("package.json"))).getString("version"), path);
+            if (!Files.isRegularFile(Path.of(build.jar()))) {
+                throw new IllegalArgumentException("there is no " + build.jar() + "; run packaging/build there");
+            }
+            return build;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    String jar() {
+        return folder.resolve("target/tidemark.jar").toString();
+    }
+}
