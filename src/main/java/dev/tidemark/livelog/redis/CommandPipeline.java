@@ -1,6 +1,7 @@
 package dev.tidemark.livelog.redis;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The client's own {@code send} grows an array and flushes for each command, and mistakes a push message for a response. Its {@code
  * batch} returns the responses of all commands or of none. The client doesn't show its socket, so that is taken from a private field.
  */
-final class CommandPipeline {
+final class CommandPipeline implements CommandSender {
     private static final String SOCKET_FIELD = "netSocket";
     private static final int BUFFER_BYTES = 16 << 10;
     /** Most bytes around an argument: a mark, ten digits and two line ends. */
@@ -75,13 +76,17 @@ final class CommandPipeline {
         }
     }
 
-    /**
-     * Queues a command for the next write.
-     *
-     * @param then gets Redis's response or error; isn't called if the connection ends first
-     * @return false if there is no memory for the command; nothing of it is sent then
-     */
-    boolean send(Request request, Handler<AsyncResult<Response>> then) {
+    /** Joins the writes of the client's own {@code send}, within one iteration of the event loop. */
+    static void joinWrites(RedisConnection connection) {
+        socketOf(connection)
+                .channelHandlerContext()
+                .pipeline()
+                .addFirst(new FlushConsolidationHandler(
+                        FlushConsolidationHandler.DEFAULT_EXPLICIT_FLUSH_AFTER_FLUSHES, true));
+    }
+
+    @Override
+    public boolean send(Request request, Handler<AsyncResult<Response>> then) {
         ByteBuf out = roomFor(bytesMax(request));
         if (out != null) {
             waiting.add(then);
@@ -154,8 +159,8 @@ final class CommandPipeline {
         }
     }
 
-    /** Writes the queued commands, and ignores all further responses. */
-    void close() {
+    @Override
+    public void close() {
         waiting.clear();
         flush();
     }

@@ -44,7 +44,7 @@ public final class RedisLink {
     private final Context context;
     private final Redis client;
     private final RedisConnection connection;
-    private final CommandPipeline pipeline;
+    private final CommandSender pipeline;
     private final RedisSettings settings;
     private final long timeoutMs;
     private final Clock clock;
@@ -85,10 +85,11 @@ public final class RedisLink {
         this.timeoutMs = timeoutMs;
         this.clock = clock;
         this.onClosed = onClosed;
-        pipeline = new CommandPipeline(
-                connection,
-                pushes,
-                cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost));
+        Handler<Throwable> onFailure =
+                cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost);
+        pipeline = TracedCommands.ARE_WANTED
+                ? new TracedCommands(connection, pushes, onFailure)
+                : new CommandPipeline(connection, pushes, onFailure);
     }
 
     /**
