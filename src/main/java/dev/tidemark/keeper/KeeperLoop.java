@@ -249,11 +249,13 @@ public final class KeeperLoop {
     }
 
     /**
-     * True if Redis has responded to no append for longer than {@link #silentMsMax}, and a pause of this loop can't be
-     * the cause.
+     * True if Redis has responded to no append for longer than {@link #silentMsMax}, and neither a pause of this loop
+     * nor a replica can be the cause.
      */
     public boolean isSilent() {
-        return (clock.monotonicNs() - responseNs) / 1_000_000 > silentMsMax() && !isCatchingUp();
+        return (clock.monotonicNs() - responseNs) / 1_000_000 > silentMsMax()
+                && !isCatchingUp()
+                && (appender == null || !appender.waitsForReplicas(silentMsMax()));
     }
 
     /** True during and shortly after a pause of the loop itself. Responses may be unread then, and commands unsent. */

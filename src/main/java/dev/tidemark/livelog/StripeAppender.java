@@ -103,6 +103,11 @@ public interface StripeAppender extends LiveLogReader {
         return "";
     }
 
+    /** True if writes wait for a replica that they can soon do without, and Redis has been silent for at most that time. */
+    default boolean waitsForReplicas(long silentMsMax) {
+        return false;
+    }
+
     /** Number of commands that await a response. */
     int inFlight();
 

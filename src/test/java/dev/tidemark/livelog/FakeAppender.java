@@ -3,6 +3,7 @@ package dev.tidemark.livelog;
 import dev.tidemark.event.Event;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.redis.SimulatedWait;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,9 @@ final class FakeAppender implements StripeAppender {
     /** Refuses a write for want of replicas. The argument is true for an append. */
     Function<Boolean, Optional<LiveLogException>> refusal = waits -> Optional.empty();
 
+    /** Holds the responses to appends back; null if {@link #refusal} stands for that. */
+    SimulatedWait replicas;
+
     FakeAppender(FakeLiveLog log, FakeConnection connection) {
         this.log = log;
         this.connection = connection;
@@ -29,7 +33,17 @@ final class FakeAppender implements StripeAppender {
 
     @Override
     public Future<Void> append(StripeId stripe, NewEntries entries) {
-        return refusal.apply(true).map(this::refuse).orElseGet(() -> send(stripe, entries));
+        Optional<LiveLogException> refused = replicas == null ? refusal.apply(true) : replicas.refusal();
+        return refused.map(this::refuse).orElseGet(() -> send(stripe, entries));
+    }
+
+    void release(Optional<LiveLogException> refused) {
+        connection.releaseWrites(refused.orElse(null));
+    }
+
+    @Override
+    public boolean waitsForReplicas(long silentMsMax) {
+        return replicas != null && replicas.isAdvancing(silentMsMax);
     }
 
     private Future<Void> refuse(LiveLogException why) {
@@ -47,6 +61,10 @@ final class FakeAppender implements StripeAppender {
                         + (sent.isEmpty() ? "" : sent.get(0).entry()),
                 () -> {
                     log.append(stripe, stored);
+                    if (replicas != null && replicas.isNeeded()) {
+                        connection.holdWrite();
+                        replicas.begin();
+                    }
                     return null;
                 });
         return answered.onComplete(done -> bytesInFlight -= bytes);

@@ -117,12 +117,31 @@ final class FakeConnection {
 
     private boolean answerFirst() {
         Pending<?> first = pending.peek();
-        if (first == null || !first.executed || first.replyHeld) {
+        if (first == null || !first.executed || first.replyHeld || first.awaitsReplicas) {
             return false;
         }
         pending.remove();
         first.answer();
         return true;
+    }
+
+    /** Holds the reply to the command that is being executed, until {@link #releaseWrites}. */
+    void holdWrite() {
+        pending.stream()
+                .filter(sent -> sent.executed)
+                .reduce((first, next) -> next)
+                .ifPresent(sent -> sent.awaitsReplicas = true);
+    }
+
+    /** @param refusal replaces the replies; null if none does */
+    void releaseWrites(@Nullable LiveLogException refusal) {
+        for (Pending<?> sent : pending) {
+            if (sent.awaitsReplicas) {
+                sent.awaitsReplicas = false;
+                sent.error = refusal;
+            }
+        }
+        pump();
     }
 
     void releaseReplies() {
@@ -178,6 +197,7 @@ final class FakeConnection {
         private final Promise<T> promise;
         private boolean bytesHeld;
         private boolean replyHeld;
+        private boolean awaitsReplicas;
         private boolean executed;
         private @Nullable T result;
         private @Nullable LiveLogException error;

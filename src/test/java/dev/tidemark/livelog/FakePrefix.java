@@ -8,9 +8,11 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.livelog.redis.PrefixOwner;
 import dev.tidemark.livelog.redis.RedisFacts;
+import dev.tidemark.livelog.redis.ReplicaRanks;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.livelog.redis.SimulatedClaim;
 import dev.tidemark.livelog.redis.SimulatedReplicas;
+import dev.tidemark.livelog.redis.SimulatedWait;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.DurationHistogram;
@@ -45,6 +47,13 @@ public final class FakePrefix implements LiveLog {
 
         /** True for a Redis that forbids {@code ROLE}, and so doesn't report its replicas. */
         public boolean hidesReplicas;
+
+        /** True if an append is stored, and then waits for replicas. Otherwise it is refused for that time. */
+        public boolean holdsWrites;
+
+        /** The replicas as the Sentinels rank them. */
+        public ReplicaRanks ranks = ReplicaRanks.NONE;
+
         /** True while the writes of ends never arrive, although other commands do. */
         public boolean losesEnds;
 
@@ -241,7 +250,7 @@ public final class FakePrefix implements LiveLog {
         return new RedisFacts(
                 "Redis",
                 "7.0.15",
-                "a".repeat(32) + HexFormat.of().toHexDigits(redis.restarts),
+                runId(redis.restarts),
                 true,
                 reported.fsync,
                 "noeviction",
@@ -250,6 +259,15 @@ public final class FakePrefix implements LiveLog {
                 reported.wasReplica,
                 false,
                 List.of());
+    }
+
+    private static String runId(int restarts) {
+        return "a".repeat(32) + HexFormat.of().toHexDigits(restarts);
+    }
+
+    /** The run id that a Redis has after its next restart or failover. */
+    public static String nextRun(FakeLiveLog redis) {
+        return runId(redis.restarts + 1);
     }
 
     private Map<String, String> below(String prefix) {
@@ -370,6 +388,9 @@ public final class FakePrefix implements LiveLog {
                 link.appender.refusal = waits -> claim == null
                         ? Optional.empty()
                         : SimulatedReplicas.refusal(replicas, link.confirming(), waits);
+                if (reported.holdsWrites && claim != null && SimulatedReplicas.areWanted(replicas)) {
+                    link.appender.replicas = new SimulatedWait(replicas, link, link.appender::release, vertx, clock);
+                }
             });
         };
         return closed || claim == null || redis.isAway() ? ifOurs(connect) : after(claim.check(link), link, connect);

@@ -2,6 +2,8 @@ package dev.tidemark.simulation;
 
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.livelog.redis.ReplicaRanks;
+import dev.tidemark.livelog.redis.SimulatedReplicas;
 import dev.tidemark.simulation.machine.Dice;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.support.Seed;
@@ -9,13 +11,14 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Three nodes in three zones. A seed draws zero to two replicas, {@code redis.replicas}, Sentinels and the bucket's
- * speed. It changes Redis, and then cuts zones off. {@code -Dtidemark.seeds=N} runs more seeds.
+ * speed. It changes Redis, stalls a replica, and then cuts zones off. {@code -Dtidemark.seeds=N} runs more seeds.
  */
 class ZoneSimulationTest {
     static final String SENTINELS = "redis.url=redis+sentinel://127.0.0.1:1,127.0.0.1:2,127.0.0.1:3/main";
@@ -42,6 +45,12 @@ class ZoneSimulationTest {
                 dice.oneIn(3) ? "" : SENTINELS,
                 dice.oneOf(List.of(ShardScene.YOUNG, ShardScene.FOLDERS)),
                 dice.oneIn(2) ? "fold_max_lag=1s tier.max_lag=6s" : "");
+        Dice ofReplicas = world.dice("replicas");
+        world.redisReports.holdsWrites = !ofReplicas.oneIn(3);
+        if (replicas == 2 && ofReplicas.oneIn(4)) {
+            // No promoted replica is listed, so each failover is like an operator's promotion of the spare.
+            world.redisReports.ranks = new ReplicaRanks(Set.of(SimulatedReplicas.address(0)), Set.of("b".repeat(40)));
+        }
         world.trace(replicas + " replicas, " + settings);
         // guarantees.md: a new stream is safe only on the replicas that writes wait for.
         boolean waitsForAll = wanted.equals("auto") || Integer.parseInt(wanted) >= replicas;
@@ -74,6 +83,7 @@ class ZoneSimulationTest {
             Traffic traffic = new Traffic(scene.shards().model, scene.writers(), scene.readers());
             for (int left = dice.oneIn(4) ? 2 : 1; left > 0; left--) {
                 site.aimAt(dice.nextInt(3));
+                stallAReplica(traffic);
                 new Zones(world, dice, site, traffic, node -> {
                             world.hangsOnceMs = dice.oneIn(20) ? dice.nextInt(20_000) : world.hangsOnceMs;
                             if (createsStreams) {
@@ -94,6 +104,18 @@ class ZoneSimulationTest {
             streams.forEach(stream -> scene.await(scene.writers().fold(stream)));
             streams.forEach(scene.shards()::checkWhole);
             var unused = fresh.check();
+        }
+
+        /** The partition that follows may find the replicas unsteady. */
+        private void stallAReplica(Traffic traffic) {
+            for (int left = world.redis.replicas == 2 ? dice.nextInt(4) : 0; left > 0; left--) {
+                site.trouble(RESUME_MS);
+                for (int stalled : List.of(1, 0)) {
+                    world.prefixes.forEach(keys -> keys.stalled = stalled);
+                    traffic.append();
+                    world.time.run(dice.nextInt(2_000));
+                }
+            }
         }
 
         private void appendUnlessFinished(History stream) {

@@ -23,9 +23,10 @@ final class Lease {
     private final Replicas replicas;
     private final Clock clock;
 
-    // At most one count of replicas and one listing of the tier at a time, because each may take longer than the pause
-    // between heartbeats.
+    // At most one count of replicas, one vote and one listing of the tier at a time, because each may take longer than
+    // the pause between heartbeats.
     private final AtomicBoolean counting = new AtomicBoolean();
+    private final AtomicBoolean voting = new AtomicBoolean();
     private final AtomicBoolean listing = new AtomicBoolean();
 
     /** The last heartbeat that the timer has sent. */
@@ -74,7 +75,7 @@ final class Lease {
      * Sends a heartbeat, and then counts the replicas that have it. So missing and returning replicas are noticed even without appends.
      *
      * @param redis the connection of the write
-     * @param afterCount runs after each count
+     * @param afterCount runs after each count, unless it still runs
      * @return completes before the count
      */
     Future<Void> beat(Supplier<Future<Void>> write, Replicas.Commands redis, Supplier<Future<?>> afterCount) {
@@ -85,13 +86,15 @@ final class Lease {
             }
             if ((replicas.areWanted() || replicas.haveWitness()) && counting.compareAndSet(false, true)) {
                 replicas.count(redis)
-                        .compose(all -> {
+                        .onSuccess(all -> {
                             if (all) {
                                 countFrom(nowNs);
                             } else {
                                 askTier(nowNs);
                             }
-                            return afterCount.get();
+                            if (voting.compareAndSet(false, true)) {
+                                afterCount.get().onComplete(ended -> voting.set(false));
+                            }
                         })
                         .onComplete(ended -> counting.set(false));
             }

@@ -2,6 +2,7 @@ package dev.tidemark.livelog.redis;
 
 import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -11,8 +12,9 @@ import io.vertx.redis.client.RedisConnection;
 import io.vertx.redis.client.Request;
 import io.vertx.redis.client.Response;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * they are asked before each connection.
  *
  * @param primary name of the primary in the configuration of the Sentinels; empty for a cluster
- * @param servers addresses of Sentinels or nodes
+ * @param servers addresses of nodes, or of some {@link Sentinels}
  */
 public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     public PrimaryLookup {
@@ -34,68 +36,63 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
     }
 
     /**
-     * Asks all servers at once, because one on a dead machine doesn't respond. The first address that arrives is used. Runs on an event loop, and takes at most
-     * the connect timeout.
+     * Asks all servers at once, because one on a dead machine doesn't respond. The first address that arrives is used. Runs on an event loop, and takes about
+     * the connect timeout at most.
      */
     Future<RedisAddress> locate(Vertx vertx, RedisSettings settings) {
+        if (!isCluster()) {
+            return Sentinels.of(this).locate(vertx, settings);
+        }
         Promise<RedisAddress> first = Promise.promise();
-        List<Future<RedisAddress>> responses = askAll(vertx, settings)
-                .map(response -> response.onSuccess(first::tryComplete))
+        List<Future<RedisAddress>> responses = servers.stream()
+                .map(server -> ask(
+                                vertx.getOrCreateContext(),
+                                settings.withAddress(server),
+                                node -> ofSlot(node, settings.keys().owner()))
+                        .map(there -> at(there, server, settings.address()))
+                        .onSuccess(first::tryComplete))
                 .toList();
         Future.any(responses)
-                .onFailure(none -> first.tryFail(new LiveLogException(Kind.NOT_SENT, failures(responses))));
+                .onFailure(none -> first.tryFail(notFound(responses.stream()
+                        .map(response -> String.valueOf(response.cause().getMessage())))));
         return first.future();
     }
 
-    /** True if more than half of the servers name the primary that {@code address} leads to. Takes at most the connect timeout. */
+    /** True if most Sentinels name the primary that {@code address} leads to. */
     Future<Boolean> majorityNames(RedisAddress address, Vertx vertx, RedisSettings settings) {
-        Promise<Boolean> most = Promise.promise();
-        AtomicInteger votes = new AtomicInteger();
-        List<Future<RedisAddress>> counted = askAll(vertx, settings)
-                .map(response -> response.andThen((named, failure) -> {
-                    if (named != null
-                            && address.server().equals(named.server())
-                            && votes.incrementAndGet() > servers.size() / 2) {
-                        most.tryComplete(true);
-                    }
-                }))
-                .toList();
-        Future.join(counted).onComplete(all -> most.tryComplete(false));
-        return most.future();
-    }
-
-    private Stream<Future<RedisAddress>> askAll(Vertx vertx, RedisSettings settings) {
-        return servers.stream()
-                .map(server ->
-                        ask(vertx, settings.withAddress(server)).map(there -> at(there, server, settings.address())));
+        return Sentinels.of(this).elect(address, vertx, settings);
     }
 
     /** @param there host and port. A node that doesn't know its own host leaves that out, and means the one where it was asked */
-    private static RedisAddress at(Response there, RedisAddress asked, RedisAddress redis) {
+    static RedisAddress at(Response there, RedisAddress asked, RedisAddress redis) {
         @Nullable Response host = there.get(0);
         String name = host == null || host.toString().isEmpty() ? asked.host() : host.toString();
         RedisAddress primary = redis.at(name, there.get(1).toInteger(), null);
         // Servers mostly name an IP address, while certificates have the name that stands in the URL.
-        return RedisTls.isName(name) ? primary : primary.alsoNamed(asked.host());
+        return RedisTls.isName(name)
+                ? primary
+                : primary.alsoNamed(Objects.requireNonNullElse(asked.tls().name(), asked.host()));
     }
 
-    private Future<Response> ask(Vertx vertx, RedisSettings settings) {
+    /**
+     * Asks one server, on a connection of its own.
+     *
+     * @param question has the result null if the server doesn't know the primary
+     */
+    <T> Future<T> ask(
+            Context context, RedisSettings settings, Function<RedisConnection, Future<@Nullable T>> question) {
         RedisAddress server = settings.address();
-        Future<DedicatedConnection> opened = DedicatedConnection.open(
-                vertx.getOrCreateContext(), settings, settings.connectMs(), ProtocolVersion.RESP2);
+        Future<DedicatedConnection> opened =
+                DedicatedConnection.open(context, settings, settings.connectMs(), ProtocolVersion.RESP2);
         return opened.map(DedicatedConnection::connection)
-                .compose(connection -> isCluster()
-                        ? ofSlot(connection, settings.keys().owner())
-                        : connection.send(Request.cmd(Command.SENTINEL)
-                                .arg("GET-MASTER-ADDR-BY-NAME")
-                                .arg(primary)))
+                .compose(question)
                 .timeout(settings.connectMs(), TimeUnit.MILLISECONDS)
                 .transform(responded -> {
                     opened.onSuccess(own -> own.client().close());
                     if (responded.failed()) {
                         return Future.failedFuture(RedisErrors.ofConnect(responded.cause(), server));
                     }
-                    @Nullable Response there = responded.result();
+                    @Nullable T there = responded.result();
                     return there == null
                             ? Future.failedFuture(server.server() + " doesn't know "
                                     + (isCluster() ? "who has our slot" : "'" + primary + "'"))
@@ -121,12 +118,11 @@ public record PrimaryLookup(String primary, List<RedisAddress> servers) {
                 }));
     }
 
-    private String failures(List<Future<RedisAddress>> responses) {
-        return (isCluster() ? "no node of the cluster" : "no Sentinel") + " tells where the primary is: "
-                + responses.stream()
-                        .map(response -> String.valueOf(response.cause().getMessage()))
-                        .distinct()
-                        .collect(Collectors.joining("; "));
+    LiveLogException notFound(Stream<String> failures) {
+        return new LiveLogException(
+                Kind.NOT_SENT,
+                (isCluster() ? "no node of the cluster" : "no Sentinel") + " tells where the primary is: "
+                        + failures.distinct().sorted().collect(Collectors.joining("; ")));
     }
 
     /** Checks that a new connection leads to a primary. A server that was cut off may still name the old one, a replica by now. */

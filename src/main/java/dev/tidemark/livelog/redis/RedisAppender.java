@@ -72,6 +72,11 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     }
 
     @Override
+    public boolean waitsForReplicas(long silentMsMax) {
+        return link.waitsForReplicas(silentMsMax);
+    }
+
+    @Override
     public NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
         BooleanSupplier allowed = mayPackLong != null && events.size() > PLAIN_EVENTS_MAX ? mayPackLong : mayPack;
         return events.size() >= NewEntries.PACKED_MIN && allowed.getAsBoolean()

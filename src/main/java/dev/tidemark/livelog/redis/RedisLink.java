@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,10 +62,9 @@ public final class RedisLink {
     private boolean retiring;
     private boolean delivering;
 
-    /** The replicas that must have a write before it completes; null if none must. */
-    private @Nullable Replicas replicas;
+    /** Waits for the replicas that must have a write before it completes; null if none must. */
+    private @Nullable ReplicaWait replicas;
 
-    private boolean isAwaitingReplicas;
     private Runnable beforeEach = () -> {};
     private Consumer<Throwable> afterAll = unknown -> {};
     /** Records the duration of each command. */
@@ -190,9 +190,21 @@ public final class RedisLink {
         afterAll = fail;
     }
 
-    /** Makes {@link #write} wait for replicas. */
-    void replicate(Replicas wanted) {
-        replicas = wanted.areWanted() ? wanted : null;
+    /**
+     * Makes {@link #write} wait for replicas.
+     *
+     * @param majority true if most Sentinels name this connection's primary
+     */
+    void replicate(Replicas wanted, Supplier<Future<Boolean>> majority) {
+        if (wanted.areWanted()) {
+            replicas = new ReplicaWait(
+                    wanted,
+                    new ReplicaCommands(this::sendOwn, timeoutMs),
+                    majority,
+                    verdict -> replicated(wanted, verdict),
+                    task -> context.runOnContext(none -> task.run()),
+                    clock);
+        }
     }
 
     LiveLogKeys keys() {
@@ -231,8 +243,13 @@ public final class RedisLink {
 
     /** Sends a small command that Redis may forbid. The result is null in that case. */
     public Future<@Nullable Response> sendIfAllowed(Request request) {
-        return send(request)
-                .recover(failure -> failure instanceof LiveLogException reported && reported.kind() == Kind.REFUSED
+        return ifAllowed(send(request));
+    }
+
+    /** The response to a command; null if Redis has forbidden the command. */
+    static Future<@Nullable Response> ifAllowed(Future<@Nullable Response> response) {
+        return response.recover(
+                failure -> failure instanceof LiveLogException reported && reported.kind() == Kind.REFUSED
                         ? Future.succeededFuture()
                         : Future.failedFuture(failure));
     }
@@ -249,15 +266,20 @@ public final class RedisLink {
 
     /** See {@link Replicas#delay}. */
     String delay() {
-        return replicas == null ? "" : replicas.delay();
+        return replicas == null ? "" : replicas.replicas().delay();
+    }
+
+    /** See {@link dev.tidemark.livelog.StripeAppender#waitsForReplicas}. */
+    boolean waitsForReplicas(long silentMsMax) {
+        return replicas != null && replicas.isAdvancing(silentMsMax);
     }
 
     /** Sends a write like {@link #send(Request, long)}, and completes once the required number of replicas have it. */
     Future<@Nullable Response> write(Request request, long bytes) {
-        Replicas wanted = replicas;
-        if (wanted == null) {
+        if (replicas == null) {
             return send(request, bytes, false);
         }
+        Replicas wanted = replicas.replicas();
         Replicas.Verdict verdict = wanted.judgeUnconfirmed();
         return verdict == Replicas.Verdict.REFUSED
                 ? VertxContexts.failed(context, wanted.refusal(Kind.NOT_NOW))
@@ -304,34 +326,25 @@ public final class RedisLink {
 
     /** Sends a command of the link itself. The waiting commands depend on it, so a failure ends the connection. */
     private void sendOwn(Request request, Handler<AsyncResult<Response>> then) {
-        if (!pipeline.send(request, then)) {
+        if (open && !pipeline.send(request, then)) {
             lost("there is no memory for a command");
         }
     }
 
-    /**
-     * Sends one {@code WAIT} after the writes of this iteration of the event loop, unless one is in flight. Redis executes nothing else on this connection
-     * meanwhile, so the next {@code WAIT} covers all writes that arrive until then.
-     */
+    /** The result comes at once with Redis's response, and never if the connection ends first. */
+    private Future<@Nullable Response> sendOwn(Request request) {
+        Promise<@Nullable Response> response = Promise.promise();
+        sendOwn(request, done -> response.complete(done.result(), done.failed() ? RedisErrors.of(done.cause()) : null));
+        return response.future();
+    }
+
     private void awaitReplicas() {
-        Replicas asked = replicas;
-        if (!isAwaitingReplicas && asked != null) {
-            isAwaitingReplicas = true;
-            context.runOnContext(none -> {
-                int required = asked.required();
-                sendOwn(Replicas.waitCommand(required, timeoutMs), done -> replicated(asked, required, done));
-            });
+        if (replicas != null) {
+            replicas.begin();
         }
     }
 
-    private void replicated(Replicas asked, int required, AsyncResult<Response> done) {
-        isAwaitingReplicas = false;
-        if (!open) {
-            return;
-        }
-
-        int count = done.failed() ? 0 : done.result().toInteger();
-        Replicas.Verdict verdict = asked.judge(count, required);
+    private void replicated(Replicas asked, Replicas.Verdict verdict) {
         waitingSinceNs = clock.monotonicNs();
         for (SentCommand sent : queue) {
             // Redis responds in order, so a write without a response was sent after the WAIT.

@@ -51,6 +51,9 @@ public final class RedisLiveLog implements LiveLog {
 
     private final Replicas replicas;
 
+    /** Null unless Sentinels must agree before events are acknowledged without a replica. */
+    private final @Nullable Sentinels sentinels;
+
     private final Vertx vertx;
     private final RedisSettings settings;
     private final LiveLogKeys keys;
@@ -81,8 +84,8 @@ public final class RedisLiveLog implements LiveLog {
         this.clock = clock;
         PrimaryLookup lookup = settings.address().lookup();
         // The primary of a Redis Cluster stops by itself when it is cut off.
-        this.replicas =
-                new Replicas(settings.safety(), owner.isChosen() && lookup != null && !lookup.isCluster(), clock);
+        sentinels = owner.isChosen() && lookup != null && !lookup.isCluster() ? Sentinels.of(lookup) : null;
+        this.replicas = new Replicas(settings.safety(), sentinels == null ? null : sentinels::findings, clock);
         lease = new Lease(owner, replicas, clock);
         this.connections = new CommandConnections(
                 vertx,
@@ -200,19 +203,24 @@ public final class RedisLiveLog implements LiveLog {
     }
 
     private ReplicaCommands replicasOf(RedisLink link) {
-        return new ReplicaCommands(link, settings.readMs());
+        return new ReplicaCommands(link::send, settings.readMs());
     }
 
     /** False if this primary lacks a replica, and may have been replaced. */
     private Future<Boolean> vote(RedisLink link) {
-        return replicas.vote(() -> Objects.requireNonNull(settings.address().lookup())
-                        .majorityNames(link.address(), vertx, settings))
-                .onSuccess(elected -> {
-                    if (!elected) {
-                        // The next connection looks the primary up, and ends all that lead elsewhere.
-                        link.lost(Replicas.CUT_OFF);
-                    }
-                });
+        if (sentinels != null) {
+            sentinels.surveyIfDue(link.address(), vertx, settings, clock);
+        }
+        return replicas.vote(() -> majorityNames(link)).onSuccess(elected -> {
+            if (!elected) {
+                // The next connection looks the primary up, and ends all that lead elsewhere.
+                link.lost(Replicas.CUT_OFF);
+            }
+        });
+    }
+
+    private Future<Boolean> majorityNames(RedisLink link) {
+        return Objects.requireNonNull(sentinels).elect(link.address(), vertx, settings);
     }
 
     @Override
@@ -249,7 +257,7 @@ public final class RedisLiveLog implements LiveLog {
         RedisSettings way =
                 seen != null && clock.monotonicNs() - seen.seenNs < SAME_PRIMARY_NS ? seen.settings : settings;
         return RedisLink.connect(vertx, way, timeoutMs, clock, onClosed).compose(link -> {
-            link.replicate(replicas);
+            link.replicate(replicas, () -> majorityNames(link));
             link.measure(commandTimes);
             return owner.check(link).compose(ours -> use.apply(link).onFailure(unfit -> link.close()));
         });

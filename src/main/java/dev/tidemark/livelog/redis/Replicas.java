@@ -4,9 +4,10 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.livelog.LiveLogException.Kind;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
-import io.vertx.redis.client.Command;
-import io.vertx.redis.client.Request;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A primary that is cut off lacks replicas too, and another node may write the same shard on its successor. So a
  * shard continues without a replica only while most Sentinels name its primary, and only once its {@link Witness} knows
  * of that.
+ *
+ * <p>A replica that was late once is often late again. So several replicas count as <i>unsteady</i> until they have been
+ * calm for some seconds. The witness keeps its record meanwhile, and appends wait only briefly for the last replica. Each
+ * new lag still needs its own vote, because that lag may be a partition.
  */
 public final class Replicas {
     /** Time with too few replicas after which they count as missing. */
@@ -31,12 +36,20 @@ public final class Replicas {
     /** Time that replicas still get to follow a new primary. Clients have already waited for the failover then. */
     private static final long FOLLOW_MS = 1_000;
     /** Time that distant replicas get before Redis reports how many there are. */
-    private static final long WAIT_MS = 500;
+    static final long WAIT_MS = 500;
+    /** The same for a write that can soon continue without them. */
+    private static final long BRIEF_WAIT_MS = 50;
+    /** Time without a late replica after which the replicas are steady again. */
+    private static final long CALM_MS = 10_000;
+    /** Time for which health names a slow replica. */
+    private static final long NAMED_MS = 30_000;
 
     /** Time after which a replica that has disconnected is taken for removed. */
     private static final long REMOVED_MS = 600_000;
 
-    static final String CUT_OFF = "no majority of the Sentinels in redis.url names this primary, which may be cut off";
+    static final String CUT_OFF = "no majority of the Sentinels names this primary, which may be cut off";
+
+    private static final String UNASKED = "the Sentinels haven't been heard yet";
 
     private static final String LONE = ". That causes many paid requests to object storage, for as long as it lasts;"
             + " set redis.replicas to 0 if this Redis has no replica on purpose";
@@ -52,12 +65,20 @@ public final class Replicas {
 
     /** The commands of a connection that has just written. */
     interface Commands {
-        /** The number of connected replicas; negative if Redis doesn't report that. */
-        Future<Integer> connected();
+        /** The connected replicas; null if Redis doesn't report them. */
+        Future<@Nullable List<Connected>> connected();
 
-        /** Waits a moment for so many replicas to have all writes, and returns their number. */
-        Future<Integer> waitFor(int replicas);
+        /** Waits at most {@code ms} for so many replicas to have all writes, and returns their number. */
+        Future<Integer> waitFor(int replicas, long ms);
     }
+
+    /** @param offset the position in the primary's writes that the replica has confirmed */
+    record Connected(String address, long offset) {}
+
+    /** @param lagSinceNs the start of the lag for which alone the vote counts */
+    private record Vote(@Nullable Long lagSinceNs, boolean isElected) {}
+
+    private record Slow(List<String> addresses, long atNs) {}
 
     /** The fate of a write after a count of the replicas that have it. */
     enum Verdict {
@@ -70,6 +91,7 @@ public final class Replicas {
     private final boolean waitsForAll;
     private final boolean refuses;
     private final boolean needsVote;
+    private final Supplier<Sentinels.Findings> sentinels;
     private final Clock clock;
     /** Monotonic time since when Redis has too few replicas; null if there are enough. */
     private volatile @Nullable Long lackingSinceNs;
@@ -79,8 +101,19 @@ public final class Replicas {
 
     private volatile long countedNs;
 
-    /** True if the Sentinels have named our primary since replicas began to lack, and still did when they were last asked. */
-    private volatile boolean elected;
+    /** The last vote of the Sentinels; null before the first. */
+    private volatile @Nullable Vote vote;
+
+    /** True during a vote that a write has asked for. */
+    private final AtomicBoolean isVoting = new AtomicBoolean();
+
+    /** Monotonic time at which a replica has last let {@link #WAIT_MS} pass; null if none has. */
+    private volatile @Nullable Long lateNs;
+
+    private volatile @Nullable Slow slow;
+
+    /** The ranks that the witness has recorded. */
+    private volatile ReplicaRanks excused = ReplicaRanks.NONE;
 
     private volatile @Nullable Witness witness;
 
@@ -99,9 +132,10 @@ public final class Replicas {
     /** The last time at which the witness has shown no later owner. */
     private long confirmedNs;
 
-    /** @param needsVote true if Sentinels must agree before events are acknowledged without replicas */
-    public Replicas(RedisSettings.Safety safety, boolean needsVote, Clock clock) {
-        this.needsVote = needsVote;
+    /** @param sentinels null unless Sentinels must agree before events are acknowledged without replicas */
+    Replicas(RedisSettings.Safety safety, @Nullable Supplier<Sentinels.Findings> sentinels, Clock clock) {
+        this.needsVote = sentinels != null;
+        this.sentinels = sentinels == null ? () -> Sentinels.Findings.NONE : sentinels;
         this.wanted = safety.replicas();
         this.waitsForAll = safety.waitsForAll();
         this.refuses = safety.refusesWithout();
@@ -114,13 +148,18 @@ public final class Replicas {
         return wanted > 0;
     }
 
+    int wanted() {
+        return wanted;
+    }
+
     /**
-     * The {@code WAIT} command that counts the replicas which have all earlier writes. Redis responds when there are enough, or after a moment.
-     *
-     * @param silenceMsMax time without a response after which the connection is closed
+     * The time that a write waits for so many replicas before it is judged again. The waits are brief while the vote and
+     * the witness's record are on their way. If those don't arrive, distant replicas get their full time again.
      */
-    static Request waitCommand(int replicas, long silenceMsMax) {
-        return Request.cmd(Command.WAIT).arg(replicas).arg(Math.min(WAIT_MS, silenceMsMax / 2));
+    long waitMs(int replicas) {
+        Long sinceNs = laggingSinceNs;
+        boolean isBrief = sinceNs == null ? areUnsteady() : !hasPassed(sinceNs, WAIT_MS);
+        return isBrief && replicas > wanted ? BRIEF_WAIT_MS : WAIT_MS;
     }
 
     /** The number of replicas that a write must reach now. */
@@ -137,10 +176,16 @@ public final class Replicas {
         return isAllowed() && !mayBeCutOff();
     }
 
+    /** True unless the wanted replicas lack writes, or the Sentinels have refused. Writes then wait for a verdict. */
+    boolean mayGoOnSoon() {
+        Vote present = presentVote();
+        return lackingSinceNs == null && (!isVoteDue() || present == null || present.isElected);
+    }
+
     /**
-     * Records the response to a write's {@link #waitCommand}, and judges the write.
+     * Records a write's {@link ReplicaCount}, and judges the write.
      *
-     * @param asked the number that the command has waited for
+     * @param asked the number that the count has waited for
      */
     Verdict judge(int replicas, int asked) {
         counted(replicas, asked);
@@ -177,6 +222,41 @@ public final class Replicas {
         return haveWitness() && isLagging();
     }
 
+    /** True if one of several replicas that appends wait for was late within the last seconds. */
+    public boolean areUnsteady() {
+        Long atNs = lateNs;
+        return waitsForAll && seen > wanted && atNs != null && !hasPassed(atNs, CALM_MS);
+    }
+
+    /** Records that a replica has let {@link #WAIT_MS} pass. */
+    void wereLate() {
+        lateNs = clock.monotonicNs();
+    }
+
+    /** Records the connected replicas that lack a write after {@link #WAIT_MS}. */
+    void areSlow(List<String> addresses) {
+        List<String> awaited = addresses.stream()
+                .filter(address -> !excused.spares().contains(address))
+                .toList();
+        if (!awaited.isEmpty()) {
+            slow = new Slow(awaited, clock.monotonicNs());
+        }
+    }
+
+    /** The ranks that the Sentinels report, if appends could leave a spare out. */
+    public ReplicaRanks ranks() {
+        return waitsForAll && haveWitness() ? sentinels.get().ranks() : ReplicaRanks.NONE;
+    }
+
+    /** From now on, no write waits for these spares. An owner that starts on one of them must suspect a loss. */
+    public void excuse(ReplicaRanks recorded) {
+        excused = recorded;
+    }
+
+    public ReplicaRanks excused() {
+        return excused;
+    }
+
     /** The most replicas that this run of Redis is known to have had at once. */
     public int seen() {
         return seen;
@@ -185,6 +265,8 @@ public final class Replicas {
     /** Forgets the replicas of the last run of Redis. */
     public synchronized void forget() {
         seen = 0;
+        lateNs = null;
+        excused = ReplicaRanks.NONE;
     }
 
     /** Adds the replicas that an earlier owner has seen on this run. */
@@ -207,11 +289,14 @@ public final class Replicas {
     }
 
     private Future<Boolean> count(Commands redis, int assumed) {
-        return redis.connected().compose(connected -> {
+        return redis.connected().compose(all -> {
+            int connected = all == null ? -1 : all.size();
             isBlind = connected < 0;
             int expected = expected(connected);
             int present = toWaitFor(connected < 0 ? Math.max(expected, assumed) : connected);
-            return (present == 0 ? Future.succeededFuture(0) : redis.waitFor(present)).map(count -> {
+            Future<Integer> confirmed =
+                    present == 0 ? Future.succeededFuture(0) : new ReplicaCount(this, redis, present, WAIT_MS).run();
+            return confirmed.map(count -> {
                 counted(count, expected);
                 if (count >= expected) {
                     report();
@@ -260,7 +345,14 @@ public final class Replicas {
     }
 
     private boolean mayBeCutOff() {
-        return isVoteDue() && !elected;
+        Vote present = presentVote();
+        return isVoteDue() && (present == null || !present.isElected);
+    }
+
+    /** The last vote since the present lag began; null if the Sentinels haven't responded yet. */
+    private @Nullable Vote presentVote() {
+        Vote last = vote;
+        return last != null && Objects.equals(last.lagSinceNs, laggingSinceNs) ? last : null;
     }
 
     /**
@@ -269,7 +361,22 @@ public final class Replicas {
      * @param majority true if most Sentinels name our primary
      */
     Future<Boolean> vote(Supplier<Future<Boolean>> majority) {
-        return isVoteDue() ? majority.get().onSuccess(named -> elected = named) : Future.succeededFuture(true);
+        if (!isVoteDue()) {
+            return Future.succeededFuture(true);
+        }
+        Long sinceNs = laggingSinceNs;
+        return majority.get().onSuccess(named -> {
+            if (Objects.equals(sinceNs, laggingSinceNs)) {
+                vote = new Vote(sinceNs, named);
+            }
+        });
+    }
+
+    /** Begins the first vote of a lag, so that writes needn't wait for the next heartbeat. */
+    void voteUnlessAsked(Supplier<Future<Boolean>> majority) {
+        if (isVoteDue() && presentVote() == null && isVoting.compareAndSet(false, true)) {
+            vote(majority).onComplete(ended -> isVoting.set(false));
+        }
     }
 
     /**
@@ -287,7 +394,6 @@ public final class Replicas {
         countedNs = clock.monotonicNs();
         if (replicas >= all()) {
             laggingSinceNs = null;
-            elected = false;
         } else if (replicas < asked) {
             lag();
             report();
@@ -319,7 +425,14 @@ public final class Replicas {
 
     /** True if each replica has all acknowledged events, and must get the next ones. Then no failover loses any. */
     public boolean haveAll() {
-        return wanted > 0 && counted >= wanted && !isLagging() && !areSurplus();
+        return haveAllButSpares()
+                && ranks().spares().isEmpty()
+                && excused.spares().isEmpty();
+    }
+
+    /** The same for the replicas that the Sentinels may promote. */
+    public boolean haveAllButSpares() {
+        return wanted > 0 && counted >= wanted && !isLagging() && !areUnsteady() && !areSurplus();
     }
 
     /** True if Redis has replicas that appends never wait for. */
@@ -350,7 +463,7 @@ public final class Replicas {
     private String lack() {
         return "Redis has " + counted + " of "
                 + (counted < wanted ? wanted + " replicas (redis.replicas)" : all() + " replicas")
-                + (mayBeCutOff() ? ", and " + CUT_OFF : "")
+                + (mayBeCutOff() ? ", and " + (presentVote() == null ? UNASKED : CUT_OFF) : "")
                 + (isAllowed() ? "" : ", and object storage hasn't recorded that");
     }
 
@@ -364,6 +477,24 @@ public final class Replicas {
                     + (witness != null && seen == 0 ? LONE : "");
         }
         return hasPassed(laggingSinceNs, MISSING_MS) ? lack() + ": appends are acknowledged without the others" : "";
+    }
+
+    /** A sentence for operators on replicas that were slow of late; empty if none was. */
+    public String slowness() {
+        Slow last = slow;
+        return last == null || hasPassed(last.atNs, NAMED_MS)
+                ? ""
+                : String.join(
+                        "; ",
+                        last.addresses.stream()
+                                .map(address -> "the replica at " + address + " is slow: it hasn't confirmed a write"
+                                        + " within " + WAIT_MS + " ms")
+                                .toList());
+    }
+
+    /** Sentences for operators on the Sentinels; empty if all is well. */
+    public String sentinelWarning() {
+        return sentinels.get().warning();
     }
 
     /** A sentence for operators on replicas that appends may not wait for; empty if there are none. */

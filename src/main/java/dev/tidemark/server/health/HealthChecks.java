@@ -148,11 +148,14 @@ public final class HealthChecks implements Health {
         }
         Replicas replicas = shard.live().liveLog().replicas();
         if (replicas.refuseAppends()) {
-            return check("redis", Status.FAILING, replicas.trouble());
+            String sentinels = replicas.sentinelWarning();
+            return check("redis", Status.FAILING, replicas.trouble() + (sentinels.isEmpty() ? "" : "; " + sentinels));
         }
         List<String> warnings = new ArrayList<>(shard.live().facts().warnings());
         warnings.add(replicas.trouble());
         warnings.add(replicas.risk());
+        warnings.add(replicas.slowness());
+        warnings.add(replicas.sentinelWarning());
         warnings.add(shard.pressure().isOn() ? shard.pressure().trouble() : "");
         int idle = shard.idleStreams().getAsInt();
         if (shard.pressure().isOn() && idle > 0 && shard.live().child() == null) {

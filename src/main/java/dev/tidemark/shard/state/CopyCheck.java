@@ -120,6 +120,11 @@ final class CopyCheck {
         }
     }
 
+    /** See {@link LastReservation#onPresentRun}. */
+    String onPresentRun(String reserved) {
+        return found.onPresentRun(reserved);
+    }
+
     boolean isOnLeftRun() {
         return isOnLeftRun;
     }

@@ -4,7 +4,9 @@ import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.tier.ReservationCopy;
 import io.vertx.core.json.DecodeException;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.List;
 
 /**
  * The id reservation that a shard's new owner finds in Redis, and its comparison with the copy in the tier. Pure.
@@ -25,6 +27,9 @@ record LastReservation(Additions additions, String run, long redisMs) {
      */
     private static final long REDIS_LEAD_MS_MAX = 60_000;
 
+    /** The field of {@link ReservationFile.Reservation#redisRunId}. */
+    private static final String RUN_AT_RISK = "redis_run_id";
+
     /**
      * The fields that a shard adds to the text of a {@link ReservationFile}. Older versions ignore them, and write
      * none.
@@ -36,8 +41,11 @@ record LastReservation(Additions additions, String run, long redisMs) {
      *     reconnected yet to check that
      * @param replicas the highest number of Redis's replicas that the writer has seen on {@code run}
      * @param run the run of Redis to which the reservation was written
+     * @param replicatedOn the run ids of the replicas that have all acknowledged events, while a spare may lack some;
+     *     otherwise empty. The reservation itself counts as unreplicated then
      */
-    record Additions(long number, boolean isCopied, boolean isUnchecked, int replicas, String run) {
+    record Additions(
+            long number, boolean isCopied, boolean isUnchecked, int replicas, String run, List<String> replicatedOn) {
         /** Parses the fields. A damaged text yields defaults, because the start reports it elsewhere. */
         static Additions in(String text) {
             JsonObject json = parse(text);
@@ -46,7 +54,10 @@ record LastReservation(Additions additions, String run, long redisMs) {
                     Boolean.TRUE.equals(json.getValue("copied")),
                     Boolean.TRUE.equals(json.getValue("unchecked")),
                     json.getValue("replicas") instanceof Number replicas ? replicas.intValue() : 0,
-                    json.getValue("run") instanceof String run ? run : "");
+                    json.getValue("run") instanceof String run ? run : "",
+                    json.getValue("replicated_on") instanceof JsonArray runs
+                            ? runs.stream().map(String::valueOf).toList()
+                            : List.of());
         }
 
         String addTo(String text) {
@@ -56,7 +67,15 @@ record LastReservation(Additions additions, String run, long redisMs) {
                     .put("unchecked", isUnchecked)
                     .put("replicas", replicas)
                     .put("run", run);
+            if (!replicatedOn.isEmpty()) {
+                json.put("replicated_on", new JsonArray(replicatedOn));
+            }
             return json.encode() + "\n";
+        }
+
+        /** True if a run of Redis is that of a replica in {@link #replicatedOn}. */
+        boolean isReplicatedOn(String otherRun) {
+            return replicatedOn.stream().anyMatch(otherRun::contains);
         }
 
         private static JsonObject parse(String text) {
@@ -70,6 +89,20 @@ record LastReservation(Additions additions, String run, long redisMs) {
 
     static LastReservation of(String text, String run, long redisMs) {
         return new LastReservation(Additions.in(text), run, redisMs);
+    }
+
+    /** True if a reservation's text says that each replica has all acknowledged events. */
+    static boolean isReplicated(String text) {
+        return ReservationFile.REPLICATED.equals(Additions.parse(text).getValue(RUN_AT_RISK));
+    }
+
+    /** The reservation's text as it holds for the present run of Redis, which may be a replica that had all events. */
+    String onPresentRun(String text) {
+        return additions.isReplicatedOn(run)
+                ? Additions.parse(text)
+                                .put(RUN_AT_RISK, ReservationFile.REPLICATED)
+                                .encode() + "\n"
+                : text;
     }
 
     /**

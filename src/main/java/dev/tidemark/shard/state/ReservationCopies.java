@@ -6,6 +6,7 @@ import dev.tidemark.event.StoredFormat;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.livelog.LiveLog;
 import dev.tidemark.livelog.LiveLogException;
+import dev.tidemark.livelog.redis.ReplicaRanks;
 import dev.tidemark.livelog.redis.Replicas;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxContexts;
@@ -49,7 +50,8 @@ import org.slf4j.LoggerFactory;
  * the newer primary.
  *
  * <p>A reservation is <i>replicated</i> if Redis's replicas have all acknowledged events. Otherwise it names the run
- * that alone has them.
+ * that alone has them. It also does so while appends leave out a {@linkplain ReplicaRanks spare}, and then lists the
+ * other replicas. So a failover adds no gap, unless an operator has promoted the spare.
  *
  * <p>No copies are stored until the cluster has marked {@link StoredFormat#TERMS}; see {@link #begin}. Any thread; one
  * reservation at a time.
@@ -124,7 +126,8 @@ final class ReservationCopies implements Replicas.Witness {
     /**
      * True if the tier has a copy of the last reservation, and that reservation is unreplicated. Only then may appends
      * be acknowledged while replicas are missing. If a replica is promoted, the next owner suspects a loss in either
-     * case: the replica lacks the copy's number, or it has the reservation, which names the old run.
+     * case: the replica lacks the copy's number, or it has the reservation, which names the old run. While the replicas
+     * are unsteady, a later unreplicated reservation that they all have keeps this true.
      */
     private volatile boolean isRecorded;
 
@@ -161,6 +164,12 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** Number of Redis's replicas, as stored in the last reservation. The next owner expects as many. */
     private int replicasWritten;
+
+    /** The ranks of the replicas that the last reservation allows for. */
+    private ReplicaRanks ranksWritten = ReplicaRanks.NONE;
+
+    /** The replicas that the last reservation lists; see {@link LastReservation.Additions}. */
+    private List<String> replicatedOn = List.of();
 
     /**
      * True if the owner has moved to a new run while its reservation was unreplicated. The new run may then lack
@@ -276,7 +285,8 @@ final class ReservationCopies implements Replicas.Witness {
                 liveLog.replicas().forget();
             }
             run = next;
-            isUnchecked |= isUnreplicated;
+            isUnchecked |= isUnreplicated
+                    || (!replicatedOn.isEmpty() && replicatedOn.stream().noneMatch(next::contains));
             isNewRun = true;
         }
         Future<Void> moved = hasBegun ? announce(Objects.requireNonNull(term.get())) : Future.succeededFuture();
@@ -324,8 +334,18 @@ final class ReservationCopies implements Replicas.Witness {
         Term ours = term.get();
         number = Math.max(number, ours == null ? 0 : ours.number() * NUMBERS_PER_CLAIM) + 1;
         isUnchecked &= isCutOff();
-        replicasWritten = liveLog.replicas().seen();
-        return new LastReservation.Additions(number, hasBegun, isUnchecked, replicasWritten, run).addTo(text);
+        Replicas replicas = liveLog.replicas();
+        replicasWritten = replicas.seen();
+        ranksWritten = LastReservation.isReplicated(text) ? ReplicaRanks.NONE : replicas.ranks();
+        if (!ranksWritten.equals(replicas.excused())) {
+            // All replicas must confirm the first reservation with other ranks, or the tier gets a copy.
+            replicas.excuse(ReplicaRanks.NONE);
+        }
+        replicatedOn = replicas.haveAllButSpares()
+                ? ranksWritten.promotable().stream().sorted().toList()
+                : List.of();
+        return new LastReservation.Additions(number, hasBegun, isUnchecked, replicasWritten, run, replicatedOn)
+                .addTo(text);
     }
 
     /**
@@ -337,7 +357,8 @@ final class ReservationCopies implements Replicas.Witness {
      * @param onWritten runs when Redis has the reservation
      */
     Future<Void> write(Reservation reservation, String text, boolean mayCreate, Runnable onWritten) {
-        boolean isReplicated = ReservationFile.REPLICATED.equals(reservation.redisRunId());
+        boolean isReplicated;
+        ReplicaRanks ranks;
         String numbered;
         long written;
         synchronized (this) {
@@ -346,6 +367,8 @@ final class ReservationCopies implements Replicas.Witness {
             }
             numbered = numbered(text);
             written = number;
+            ranks = ranksWritten;
+            isReplicated = ReservationFile.REPLICATED.equals(reservation.redisRunId()) || !replicatedOn.isEmpty();
         }
         // This reservation tells the next owner that the replicas have all events. So stop allowing appends without
         // replicas before it is sent.
@@ -366,9 +389,13 @@ final class ReservationCopies implements Replicas.Witness {
                             reservation.highMs()));
                 })
                 .onSuccess(isCopied -> {
-                    isRecorded = isCopied && !isReplicated;
+                    isRecorded = !isReplicated
+                            && (isCopied || (isRecorded && liveLog.replicas().areUnsteady()));
                     if (isCopied) {
                         isFirstCopyDue = false;
+                    }
+                    if (!isFirstCopyDue) {
+                        liveLog.replicas().excuse(ranks);
                     }
                 })
                 .mapEmpty();
@@ -461,9 +488,9 @@ final class ReservationCopies implements Replicas.Witness {
         waits = true;
     }
 
-    /** True while a reservation waits for a copy that may yet succeed. */
+    /** True while a reservation waits for a copy that may yet succeed, or may first wait for a slow replica. */
     boolean isCopying() {
-        return !lastCopy.isComplete() && !isFirstCopyDue;
+        return (!lastCopy.isComplete() && !isFirstCopyDue) || liveLog.replicas().areUnsteady();
     }
 
     /** Records a stored copy, and returns true. The run stays new if the owner has moved again during the write. */
@@ -538,8 +565,11 @@ final class ReservationCopies implements Replicas.Witness {
             return true;
         }
         // The other changes can wait until all stripes have reconnected.
-        boolean differs =
-                isNewRun || isUnchecked || replicas.seen() != replicasWritten || (isUnreplicated && replicas.haveAll());
+        boolean differs = isNewRun
+                || isUnchecked
+                || replicas.seen() != replicasWritten
+                || !replicas.ranks().equals(replicas.excused())
+                || (isUnreplicated && replicas.haveAllButSpares());
         return differs && !isCutOff();
     }
 

@@ -742,7 +742,7 @@ public final class TakeOver {
 
         private Future<?> writeReservation(boolean ofMark) {
             return vertx.executeBlocking(() -> {
-                data.reservation().restore(ofMark ? "" : reserved.result());
+                data.reservation().restore(ofMark ? "" : check.onPresentRun(reserved.result()));
                 if (ofMark) {
                     data.reservation().inherit(Objects.requireNonNull(mark).reservation());
                 }

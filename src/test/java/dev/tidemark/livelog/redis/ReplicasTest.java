@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.FakeClock;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReplicasTest {
     private final FakeClock clock = FakeClock.atStart();
     private final Replicas replicas =
-            new Replicas(new RedisSettings.Safety(false, false, 1, false, false), false, clock);
+            new Replicas(new RedisSettings.Safety(false, false, 1, false, false), null, clock);
 
     @ParameterizedTest
     @CsvSource({"1500, 3000", "4000, 1000"})
@@ -44,7 +45,7 @@ class ReplicasTest {
             }
         };
         for (long waitedMs = 2_980; waitedMs <= 3_000; waitedMs++) {
-            Replicas refusing = new Replicas(new RedisSettings.Safety(false, false, 1, true, true), false, running);
+            Replicas refusing = new Replicas(new RedisSettings.Safety(false, false, 1, true, true), null, running);
             refusing.counted(1, 1);
             refusing.counted(0, 1);
             clock.advanceMs(waitedMs);
@@ -57,7 +58,8 @@ class ReplicasTest {
     @CsvSource({"false, 1, true, DONE", "false, 0, false, REFUSED", "true, 1, false, REFUSED"})
     void onlyAClusterNeedsTheSentinelsWhileTheWantedReplicasConfirm(
             boolean isCluster, int confirming, boolean keepsConnection, Replicas.Verdict verdict) {
-        Replicas two = new Replicas(new RedisSettings.Safety(false, false, 1, isCluster, false), true, clock);
+        Replicas two = new Replicas(
+                new RedisSettings.Safety(false, false, 1, isCluster, false), () -> Sentinels.Findings.NONE, clock);
         two.expect(2);
         two.counted(2, 2);
         two.counted(confirming, 2);
@@ -67,5 +69,39 @@ class ReplicasTest {
                 keepsConnection, two.vote(() -> Future.succeededFuture(false)).result());
         assertEquals(verdict == Replicas.Verdict.REFUSED, two.refuseAppends());
         assertEquals(verdict, two.judge(confirming, two.required()));
+    }
+
+    private Replicas oneOfTwoLags() {
+        Replicas two = new Replicas(
+                new RedisSettings.Safety(false, false, 1, true, false), () -> Sentinels.Findings.NONE, clock);
+        two.expect(2);
+        two.counted(1, 2);
+        return two;
+    }
+
+    @Test
+    void theSentinelsAreBlamedOnlyOnceTheyHaveRefused() {
+        Replicas two = oneOfTwoLags();
+        assertEquals("Redis has 1 of 2 replicas, and the Sentinels haven't been heard yet", two.delay());
+
+        two.voteUnlessAsked(() -> Future.succeededFuture(false));
+
+        assertEquals("Redis has 1 of 2 replicas, and " + Replicas.CUT_OFF, two.delay());
+    }
+
+    @Test
+    void aVoteThatBeganDuringAnEarlierLagDoesNotCount() {
+        Replicas two = oneOfTwoLags();
+        Promise<Boolean> vote = Promise.promise();
+        two.voteUnlessAsked(vote::future);
+        two.counted(2, 2);
+        clock.advanceMs(100);
+        two.counted(1, 2);
+
+        vote.complete(true);
+        assertEquals(Replicas.Verdict.WAITS, two.judge(1, 2));
+
+        two.voteUnlessAsked(() -> Future.succeededFuture(true));
+        assertEquals(Replicas.Verdict.DONE, two.judge(1, 2));
     }
 }

@@ -7,6 +7,7 @@ import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -164,12 +165,12 @@ public final class SimulatedClaim {
         }
 
         @Override
-        public Future<Integer> connected() {
-            return atOnce(link::replicas);
+        public Future<List<Replicas.Connected>> connected() {
+            return atOnce(() -> SimulatedReplicas.connected(link));
         }
 
         @Override
-        public Future<Integer> waitFor(int asked) {
+        public Future<Integer> waitFor(int asked, long ms) {
             return atOnce(link::confirming);
         }
 

@@ -11,7 +11,7 @@
  * to the tier may arrive after its owner's end. The new primary
  * has replicas of its own, so its owners never look at the tier while they serve.
  *
- * Left out: clocks, ordinals, uploads, stop marks, mixed releases, cluster.unsafe_takeover, and progress. The comparison of epochs only
+ * Left out: clocks, ordinals, uploads, stop marks, mixed releases, spares, cluster.unsafe_takeover, and progress. The comparison of epochs only
  * adds gaps, and is left out too. An owner's repair of Redis is one step with its next write.
  *
  * A define undoes a rule: NO_COPY (ids beyond the copy while the replica lacks them), NO_RECORD (no copy before the first event that it
@@ -188,6 +188,8 @@ end:
        redis[server].high = high; redis[server].holder = (NAMES_RUN -> server + 1 : 0); redis[server].lostBelow = lostBelow;
        redis[server].ids = redis[server].ids | ids; copying = WRITTEN }
   :: d_step { copying == WRITTEN && state == SERVING && HAS_REPLICAS && !lags && !isNewRun -> replicate(); usable = high; copying = NONE }
+  /* While the replicas are unsteady, a reservation that they all have keeps the record. */
+  :: d_step { copying == WRITTEN && state == SERVING && HAS_REPLICAS && recorded && !isNewRun -> replicate(); usable = high; copying = NONE }
 #ifdef NO_COPY
   :: d_step { copying == WRITTEN && state == SERVING && recorded -> usable = high; copying = NONE }
 #endif

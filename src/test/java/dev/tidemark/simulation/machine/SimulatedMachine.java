@@ -277,7 +277,12 @@ public final class SimulatedMachine implements Machine, Network {
                 ? 0
                 : Integer.parseInt(settings.keys().prefix().replaceAll("\\D", ""));
         FakePrefix prefix = new FakePrefix(
-                primary.get(shard), world.redisReports, owner, SimulatedReplicas.of(settings, clock), vertx, clock);
+                primary.get(shard),
+                world.redisReports,
+                owner,
+                SimulatedReplicas.of(settings, () -> world.redisReports.ranks, clock),
+                vertx,
+                clock);
         moves.add(() -> prefix.moveTo(primary.get(shard)));
         return prefix;
     }

@@ -86,6 +86,15 @@ public final class ZonedRedis implements ClusterRedis {
         return servers.get(zone);
     }
 
+    public RedisProcess sentinel(int zone) {
+        return sentinels.get(zone);
+    }
+
+    /** Host and port of a zone's Sentinel. */
+    public String sentinelAddress(int zone) {
+        return places.get(zone).host() + ":" + sentinels.get(zone).port();
+    }
+
     /** Kills all servers, and starts them again, with their files or empty. */
     public void restart(boolean isEmpty) throws IOException {
         int primary = primary();
@@ -102,8 +111,7 @@ public final class ZonedRedis implements ClusterRedis {
     @Override
     public String url() {
         return IntStream.range(0, ZONES)
-                .mapToObj(zone ->
-                        places.get(zone).host() + ":" + sentinels.get(zone).port())
+                .mapToObj(this::sentinelAddress)
                 .collect(Collectors.joining(",", "redis+sentinel://", "/main"));
     }
 
