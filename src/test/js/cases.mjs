@@ -1080,6 +1080,41 @@ export async function aFollowerReturnsToAWebSocket({ append, follow }, stream, {
   });
 }
 
+export async function aFollowerKeepsItsEventStreamWhileWebSocketsAreRefused({ append, follow }, stream, { direct }) {
+  await append(stream, 0, direct);
+  const Real = WebSocket;
+  const probed = signal();
+  let sockets = 0;
+  globalThis.WebSocket = class {
+    constructor() {
+      const isProbe = ++sockets > 1;
+      setTimeout(() => {
+        this.onmessage({ data: '{"type":"error","status":503,"problem":"urn:tidemark:problem:unavailable","retryable":true}' });
+        this.onclose?.();
+        if (isProbe) probed.fire();
+      });
+    }
+
+    close() {}
+  };
+  const states = [];
+  const live = signal();
+  const got = signal();
+  const onState = state => states.push(state) && state === 'live' && live.fire();
+  const subscription = follow(stream, event => event.data === 1 && got.fire(), { ...direct, token: 'stays', after: 'earliest', onState });
+  try {
+    await live;
+    states.length = 0;
+    await probed;
+    await append(stream, 1, direct);
+    await got;
+    same(states, []);
+  } finally {
+    subscription.close();
+    globalThis.WebSocket = Real;
+  }
+}
+
 export async function aFollowerReconnectsWhenThePageIsOnline({ append, follow }, stream, { direct }) {
   await append(stream, 0, direct);
   await withSockets({ now: false }, async open => {

@@ -137,6 +137,24 @@ for (const useFetch of [true, false]) {
     await assert.rejects(client.append('s', 1, { url: gone.url, ...oneTry }), { name: 'TypeError', message: 'fetch failed', stored: 'no' });
   });
 
+  test(named("a proxy's status leaves many streams in doubt"), async context => {
+    for (const status of [403, 404, 408]) {
+      const { url } = await serve(context, response => response.writeHead(status).end('<p>'));
+      await assert.rejects(client.appendMany([{ stream: 's', data: 1 }], { url, ...oneTry }), { status, stored: 'unknown' });
+    }
+  });
+
+  test(named('a stream without a place for a producer gets a key, which a retry repeats'), async context => {
+    const responses = [[429, { type: 'urn:tidemark:problem:too_many_producers', stored: 'no' }], [429, {}], [201, STORED]];
+    const { url, seen } = await serve(context, response => {
+      const [status, body] = responses.shift();
+      response.writeHead(status).end(JSON.stringify(body));
+    });
+    await client.append('s', 1, { url, useFetch });
+    const [first, second, third] = seen.map(({ headers }) => headers['idempotency-key']);
+    assert.deepEqual([first, typeof second, third], [undefined, 'string', second]);
+  });
+
   test(named('a signal ends a call and its connection'), async context => {
     const abort = new AbortController();
     let closed;

@@ -8,7 +8,8 @@ from collections.abc import Sequence
 
 from ._append import Append
 from ._connection import Backoff, Connection
-from ._errors import StreamReplaced, TidemarkError, error_of, is_timeout, no_acknowledgement
+from ._errors import StreamReplaced, TidemarkError, error_of, is_timeout, is_unsettled, no_acknowledgement
+from ._identities import CONTENT_REFUSALS, Identity, is_of_content
 from ._network import is_too_slow, try_s
 from ._runtime import Request, Watch
 from ._values import Appended
@@ -35,6 +36,7 @@ class Producer:
         return {"Producer-Id": self.name, "Producer-Epoch": str(epoch), "Producer-Seq": "0"}
 
     def remember(self, lane: "Lane") -> None:
+        lane.identity = None
         self.idle[lane.stream] = lane
         if len(self.idle) > REMEMBERED_STREAMS_MAX:
             self.idle.popitem(last=False)
@@ -47,6 +49,7 @@ class Lane:
         self.stream = stream
         self.waiting: deque[Append] = deque()
         self.batch: Batch | None = None
+        self.identity: Identity | None = None
         self.calls_max = BATCH_EVENTS_MAX
         self.cursor = ""
         self.stored_s = 0.0
@@ -55,7 +58,7 @@ class Lane:
 
     def may_share(self) -> bool:
         """A retry takes the stream's own route, so that an unreachable shard holds up no other stream."""
-        if self.batch:
+        if self.batch or (self.identity and self.identity.is_needed()):
             return False
         first = self.waiting[0]
         return not first.terms.alone and not first.terms.strict and len(first.body) <= PART_BYTES_MAX
@@ -81,19 +84,23 @@ class Batch:
         self.calls = calls
         self.media_type, self.body = _joined(calls)
         self.in_doubt = False
+        """True once a try has no known outcome."""
         self.failure: TidemarkError | None = None
         self.due_s = 0.0
         self._producer = producer
         self._connection = connection
-        self._epoch = next(producer.epochs)
-        self._key: str | None = None
+        if not (lane.identity and lane.identity.is_needed()):
+            lane.identity = Identity(next(producer.epochs))
+        self._identity = lane.identity
+        self._displaced: list[Append] = []
+        """The calls that wait again, because the server has stored an earlier body in their place."""
         self._timeouts = 0
         # An outage counts against all calls that wait, but a long queue doesn't.
         waited_s = time.monotonic() - max(calls[-1].called_s, lane.stored_s)
         self._backoff = Backoff(connection, connection.endpoint.retry_for - waited_s)
 
     def is_given_up(self) -> bool:
-        return all(call.outcome.done() for call in self.calls)
+        return all(call.outcome.done() for call in itertools.chain(self.calls, self._displaced))
 
     def shed(self) -> list[Append]:
         """Removes the calls that have ended, unless a try may have stored them: they may have reported "no"."""
@@ -101,7 +108,8 @@ class Batch:
         if ended:
             self.calls = [call for call in self.calls if not call.outcome.done()]
             self.media_type, self.body = _joined(self.calls)
-            self._epoch = next(self._producer.epochs)
+            if not self._identity.is_needed():
+                self._identity = self.lane.identity = Identity(next(self._producer.epochs))
         return ended
 
     def request(self, watch: Watch) -> Request:
@@ -111,7 +119,8 @@ class Batch:
             raise StreamReplaced(self._replacement())
         if self.failure and self._backoff.has_overslept():
             raise self.failure
-        headers = {"Idempotency-Key": self._key} if self._key else self._producer.headers(self._epoch)
+        key = self._identity.key
+        headers = {"Idempotency-Key": key} if key else self._producer.headers(self._identity.epoch)
         headers["Content-Type"] = self.media_type
         headers.update(first.terms.conditions)
         limit_s = try_s(len(self.body), self._timeouts)
@@ -120,7 +129,8 @@ class Batch:
     def part(self) -> bytes:
         head = b'{"stream":%b,"producer":"%b","epoch":%d,"seq":0,"content_type":"%b","bytes":%d}\n'
         name, media_type = self._producer.name.encode(), self.media_type.encode()
-        return head % (json_of(self.lane.stream), name, self._epoch, media_type, len(self.body)) + self.body + b"\n"
+        stream, epoch = json_of(self.lane.stream), self._identity.epoch
+        return head % (stream, name, epoch, media_type, len(self.body)) + self.body + b"\n"
 
     def note(self, response: Json | Exception, is_final: bool) -> Outcomes:
         """Takes the outcome of a try. Unless a failure is final, the own route is tried at once.
@@ -135,36 +145,61 @@ class Batch:
         if not isinstance(response, TidemarkError):
             return self._failed(response)
         self.failure = response
-        self.in_doubt |= response.stored != "no"
+        self.in_doubt |= is_unsettled(response)
+        identity = self._identity
+        identity.note(self.calls, response)
         if is_timeout(response):
             if not self._timeouts:
                 # Otherwise a large body on a dead connection would get no second try.
                 self._backoff.extend(try_s(len(self.body)) - try_s(0))
             self._timeouts += 1
-        may_split = response.status in (400, 413, 415, 422) or is_too_slow(response.status, len(self.body))
         if not is_final:
             return []
-        if not self.in_doubt and response.kind == "too_many_producers" and not self._key:
-            self._key = str(uuid.uuid4())
-        elif not self.in_doubt and may_split and len(self.calls) > 1:
+        may_split = not self.in_doubt and len(self.calls) > 1
+        is_slow = is_too_slow(response.status, len(self.body))
+        if response.kind == "body_changed" and (earlier := identity.other_than(self.calls)):
+            self._repeat(earlier)
+        elif not self.in_doubt and response.kind == "too_many_producers" and not identity.key:
+            identity.change_to_key()
+        elif may_split and is_slow and not response.kind and not identity.has_repeated:
+            identity.has_repeated = True
+        elif may_split and (is_slow or response.status in CONTENT_REFUSALS):
             # One call may be the cause, or their sum.
             self.lane.batch, self.lane.calls_max = None, len(self.calls) // 2
             self.lane.waiting.extendleft(reversed(self.calls))
         elif (pause_s := self._backoff.next_pause_s(response)) is not None:
             self.due_s = time.monotonic() + pause_s
         else:
-            return self._failed(doubtful(response) if self.in_doubt else response)
+            return self._failed(response)
         return []
+
+    def _repeat(self, earlier: list[Append]) -> None:
+        """Asks for the acknowledgement of an earlier body. Its calls stay among the waiting ones meanwhile."""
+        if not self._displaced:
+            self._displaced = self.calls
+            self.lane.waiting.extendleft(reversed(self.calls))
+        self.calls, self.in_doubt = earlier, True
+        self.media_type, self.body = _joined(earlier)
 
     def _failed(self, failure: Exception) -> Outcomes:
         self.lane.batch = None
-        return [(call, failure) for call in self.calls]
+        calls = self.calls + self._displaced
+        if not isinstance(failure, TidemarkError) or failure.stored == "yes":
+            return [(call, failure) for call in calls]
+        doubted = doubtful(failure)
+        if self.in_doubt:
+            return [(call, doubted) for call in calls]
+        is_refused = is_of_content(failure)
+        return [
+            (call, doubted if not is_refused and self._identity.may_have_stored(call) else failure) for call in calls
+        ]
 
     def _stored(self, response: Json) -> Outcomes:
         lane, cursor = self.lane, response["cursor"]
         outcomes = self._shares(Appended(response["count"], response["first"], response["last"], cursor), response)
         replaced = bool(lane.cursor) and generation_of(lane.cursor) != generation_of(cursor)
         lane.cursor, lane.stored_s, lane.replaced = cursor, time.monotonic(), replaced and self.calls[0].terms.strict
+        lane.identity, self._displaced = None, []
         lane.batch, lane.calls_max = None, min(BATCH_EVENTS_MAX, lane.calls_max + lane.calls_max // 4 + 1)
         if lane.replaced:
             return self._failed(StreamReplaced(self._replacement(), stored="yes"))

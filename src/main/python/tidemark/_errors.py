@@ -3,7 +3,7 @@
 from datetime import timedelta
 from typing import Any, Literal
 
-from ._network import passes
+from ._network import is_unstored, passes
 from ._values import Appended, Gap
 
 Stored = Literal["no", "unknown", "yes"]
@@ -93,8 +93,14 @@ def error_of(problem: dict[str, Any]) -> TidemarkError:
     status = problem.get("status", 500)
     retryable = problem.get("retryable", passes(status))
     error = Unavailable if retryable else _BY_KIND.get(_kind(problem), TidemarkError)
-    stored = problem.get("stored", "unknown" if status >= 500 else "no")
+    stored = problem.get("stored", "no" if status < 500 and (_kind(problem) or is_unstored(status)) else "unknown")
     return error(problem.get("detail", f"the response has status {status}"), problem, stored=stored)
+
+
+def is_unsettled(error: TidemarkError) -> bool:
+    """True if a try has no known outcome, so that only the same request may follow. A proxy's refusal is an outcome."""
+    is_refusal = error.status is not None and error.status < 500 and "stored" not in error.problem
+    return error.stored != "no" and not is_refusal
 
 
 def is_timeout(error: TidemarkError) -> bool:

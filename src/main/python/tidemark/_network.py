@@ -36,6 +36,15 @@ def passes(status: int) -> bool:
     return status in (408, 429, 502, 503, 504) or 520 <= status <= 530
 
 
+def is_unstored(status: int) -> bool:
+    """True if a status proves that nothing was stored, whoever has sent it.
+
+    These are a moved address, a refusal before the request is read, and those that only the server has a reason for.
+    Any other may replace the server's response, as a gateway's 408 or an error page does.
+    """
+    return status in (301, 308, 401, 407, 422, 429, 431) or 409 <= status <= 415
+
+
 def is_outage(status: int) -> bool:
     """True if a status that isn't Tidemark's own is an outage, once Tidemark has responded on the route."""
     return 300 <= status < 400 or status == 404 or status >= 500
@@ -52,7 +61,7 @@ def route_of(target: str) -> str:
 
 
 def is_too_slow(status: int | None, size: int) -> bool:
-    """True if a batch that stored nothing should go in halves, because its upload took too long."""
+    """True if a batch should go in halves, because its upload may have taken too long."""
     return status == 408 and size > BATCH_BYTES_MIN
 
 

@@ -275,7 +275,7 @@ class Writer:
         if lane.batch and lane.batch.failure:
             error.args = (f"{error}, after: {lane.batch.failure}",)
         is_sent = lane.batch and (lane.batch.in_doubt or lane in self._sent) and call in lane.batch.calls
-        return doubtful(error) if is_sent else error
+        return doubtful(error) if is_sent or (lane.identity and lane.identity.may_have_stored(call)) else error
 
     # These take the lock.
 

@@ -18,3 +18,16 @@ def test_a_refusal_is_read_although_the_peer_stops_reading():
             with pytest.raises(tidemark.TidemarkError) as refused:
                 append.result()
     assert (refused.value.status, refused.value.stored) == (413, "no")
+
+
+@pytest.mark.parametrize("status", [302, 403, 404, 408])
+def test_a_proxys_status_leaves_many_streams_in_doubt(status, relay, stream, data):
+    def replace(request):
+        request.forward(lose=True)
+        request.send_response(status)
+        request.end_headers()
+
+    relay.rule = replace
+    with pytest.raises(tidemark.TidemarkError) as failed:
+        tidemark.Client(relay.url, retry_for=0).append_many({stream: [1]})
+    assert (failed.value.status, failed.value.stored, data(stream)) == (status, "unknown", [1])

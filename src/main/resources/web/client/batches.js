@@ -1,7 +1,8 @@
 // Sends the events of one or more calls as one request, and gives each call its own outcome.
 import { cursorWithin, sameGeneration } from './cursors.js';
+import { CONTENT_REFUSALS, Identity } from './identities.js';
 import { withKeepalive } from './keepalive.js';
-import { isKnown, isTimeout, isTooSlow, isUnsent, mayPass, TIMES, tryMs } from './network.js';
+import { isKnown, isTidemarks, isTimeout, isTooSlow, isUnsettled, mayPass, TIMES, tryMs } from './network.js';
 import { joinedBody } from './payloads.js';
 import { errorOf, PROBLEM } from './problems.js';
 import { addressOf, ask, redirectOf } from './requests.js';
@@ -12,10 +13,7 @@ import { pauseMs, sleep } from './retries.js';
 /** @import { WholeResponse } from './dispatch.js' */
 /** @import { Lane } from './lanes.js' */
 
-/** Refusals that may be due to one call of several, or to their sum. */
-const CONTENT_REFUSALS = [400, 413, 415, 422];
-
-/** @typedef {{calls: Call[], epoch: number, inDoubt: boolean, refusal?: unknown}} SharedTry A batch's failed try in a shared request. */
+/** @typedef {{calls: Call[], epoch: number, failure?: any, isFinal?: boolean}} SharedTry A batch's failed try in a shared request. */
 
 /**
  * Tries until each call is stored, refused for good, or out of time. Never rejects.
@@ -26,39 +24,68 @@ const CONTENT_REFUSALS = [400, 413, 415, 422];
  * @param {SharedTry} [tried]
  * @returns {Promise<void>}
  */
-export async function sendBatch(lane, calls, producer, tried) {
-  /** @type {Record<string, string> | undefined} With an epoch for each request, the server refuses a late copy of one that was given up. */
-  let identity = { 'Producer-Id': producer.id, 'Producer-Epoch': `${tried?.epoch ?? producer.epoch++}`, 'Producer-Seq': '0' };
-  /** @type {'no' | 'unknown'} */
-  let stored = tried?.inDoubt ? 'unknown' : 'no';
+export function sendBatch(lane, calls, producer, tried) {
+  const identity = new Identity(producer, tried?.epoch);
+  if (tried?.failure) identity.note(calls, tried.failure);
+  return sendAs(identity, lane, calls, tried);
+}
+
+/**
+ * @param {Identity} identity
+ * @param {Lane} lane
+ * @param {Call[]} calls
+ * @param {SharedTry} [tried]
+ * @returns {Promise<void>}
+ */
+async function sendAs(identity, lane, calls, tried) {
+  let isFixed = Boolean(tried?.failure && isUnsettled(tried.failure));
+  /** @type {Call[] | undefined} an earlier body that the server may have stored in place of these calls */
+  let earlier;
   let guard = guardOf(lane, calls[0]);
   let timeouts = 0;
   for (let failures = 0; calls.some(call => call.isOpen); failures++) {
-    // A request that may be stored has to be repeated as it was.
-    if (stored === 'no') calls = calls.filter(call => call.isOpen);
+    // A request without an outcome has to be repeated as it was.
+    if (!isFixed && !calls.every(call => call.isOpen)) calls = calls.filter(call => call.isOpen);
+    const sent = earlier ?? calls;
     try {
       if (calls[0].options.sameStream && lane.isReplaced) throw replacementOf(lane.stream);
-      if (failures === 0 && tried?.refusal) throw tried.refusal;
+      if (failures === 0 && tried?.isFinal) throw tried.failure;
       for (const call of calls) call.stored = 'unknown';
-      return handOut(lane, calls, await postBatch(lane, calls, { ...identity, ...guard }, timeouts));
+      handOut(lane, sent, await postBatch(lane, sent, { ...identity.headers, ...guard }, timeouts));
+      identity.forget();
+      if (!earlier) return;
+      identity.renew();
+      earlier = undefined;
+      isFixed = false;
     } catch (/** @type {any} */ failure) {
-      if (mayHaveStored(failure)) stored = 'unknown';
+      isFixed ||= isUnsettled(failure);
+      identity.note(sent, failure);
+      const other = failure.type === `${PROBLEM}body_changed` ? identity.otherThan(sent) : undefined;
+      if (other) isFixed = true;
+      const stored = isFixed || identity.mayHaveStored(calls[0], failure) ? 'unknown' : 'no';
       for (const call of calls) call.stored = stored;
-      const bytes = bytesOfBatch(calls);
+      const bytes = bytesOfBatch(sent);
       lane.routes.size.failed(bytes, failure);
       if (isTimeout(failure) && timeouts++ === 0) lane.allowForUpload(calls, tryMs(bytes) - tryMs(0));
-      if (guard && failure.status === 412) {
+      // Without an identity, the calls are sent again only while nothing can be stored.
+      const mayFollow = identity.headers !== undefined || (stored === 'no' && (!failure.status || isTidemarks(failure)));
+      const maySplit = mayFollow && !isFixed && calls.length > 1;
+      if (other) {
+        earlier = other;
+      } else if (guard && failure.status === 412) {
         // In the same generation, only another writer has come between.
         if (sameGeneration(failure.cursor, lane.cursor)) guard = undefined;
         else calls.forEach(call => call.fail(replacementOf(lane.stream), stored));
-      } else if (failure.type === `${PROBLEM}too_many_producers` && identity && stored === 'no') {
-        // The stream has no place to remember this writer. Without one, the append is sent again only while nothing can be stored.
-        identity = undefined;
-      } else if (calls.length > 1 && stored === 'no' && (CONTENT_REFUSALS.includes(failure.status) || isTooSlow(failure, bytes))) {
-        const half = calls.length >> 1;
-        await sendBatch(lane, calls.slice(0, half), producer);
-        await sendBatch(lane, calls.slice(half), producer);
-      } else if (mayPass(failure) && (identity || stored === 'no')) {
+      } else if (!isFixed && identity.yieldsTo(failure)) {
+        continue;
+      } else if (maySplit && isTooSlow(failure, bytes) && !isTidemarks(failure) && !identity.hasRepeated) {
+        identity.hasRepeated = true;
+      } else if (maySplit && (CONTENT_REFUSALS.includes(failure.status) || isTooSlow(failure, bytes))) {
+        for (const half of [calls.slice(0, calls.length >> 1), calls.slice(calls.length >> 1)]) {
+          identity.renewUnlessNeeded();
+          await sendAs(identity, lane, half);
+        }
+      } else if (mayFollow && mayPass(failure)) {
         lane.failOverdue(failure);
         await pauseForRetry(calls, failure, failures, stored);
       } else {
@@ -202,13 +229,4 @@ export function isAcknowledgement(fields) {
 export function noAcknowledgement(answer, address, stored) {
   const retryable = isKnown(address) && (answer.redirected || !/json/.test(answer.headers.get('Content-Type') ?? ''));
   return Object.assign(new Error(`the answer isn't an acknowledgement of Tidemark${redirectOf(answer)}`), { retryable, stored });
-}
-
-/**
- * @param {any} failure of one try
- * @returns {boolean} true unless it is certain that this try stored nothing
- */
-export function mayHaveStored(failure) {
-  if (failure.stored) return failure.stored !== 'no';
-  return failure.status ? failure.status >= 500 : !isUnsent(failure);
 }

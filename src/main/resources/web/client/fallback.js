@@ -54,7 +54,9 @@ export class SocketProbe {
     this.#tries++;
     this.#triedMs = performance.now();
     const [first] = this.#fallen;
-    const moveAll = () => {
+    const moveAll = (/** @type {string} */ text) => {
+      // A full server opens a WebSocket only to refuse it.
+      if (text.startsWith('{"type":"error"')) return this.#pause();
       this.#stop();
       [...this.#fallen].forEach(follower => follower.move());
     };

@@ -1,7 +1,7 @@
 // Appends to many streams with one request. The envelopes of one stream are a part, and only parts that can still succeed are sent again.
-import { mayHaveStored, noAcknowledgement } from './batches.js';
+import { noAcknowledgement } from './batches.js';
 import { asError, Call } from './calls.js';
-import { isTimeout, mayPass, TIMES, tryMs } from './network.js';
+import { isTimeout, mayHaveStored, mayPass, TIMES, tryMs } from './network.js';
 import { checkTimeLimit, refuseUnknown, withoutNulls } from './options.js';
 import { errorOfPart } from './parts.js';
 import { ENVELOPES, jsonOf, checkedHeaders } from './payloads.js';

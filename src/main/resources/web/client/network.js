@@ -20,6 +20,11 @@ const BATCH_BYTES_FIRST = 32 << 10;
 const BATCH_BYTES_MIN = 4 << 10;
 const BATCH_BYTES_MAX = 1_000_000;
 const BATCH_GROWTH_MAX = 8;
+/**
+ * Statuses that prove that nothing was stored, whoever has sent them: a moved address, a refusal before the request is read, and those that only
+ * the server has a reason for. Any other may replace the server's response, as a gateway's 408 or an error page does.
+ */
+const UNSTORED = [301, 308, 401, 407, 409, 410, 411, 412, 413, 414, 415, 422, 429, 431];
 const KNOWN_ROUTES_MAX = 1_000;
 /** The codes of Node.js and Bun, and the words of Deno, for a connection that was never made. */
 const UNCONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT|ConnectionRefused|FailedToOpenSocket)$|client error \(Connect\)/;
@@ -65,10 +70,28 @@ export function isBadHandshake(failure) {
  * @param {any} failure of the network
  * @returns {boolean} true if the request was never sent. A browser doesn't tell
  */
-export function isUnsent(failure) {
+function isUnsent(failure) {
   const { cause } = failure;
   return cause?.syscall === 'connect' || isBadHandshake(failure)
     || [cause?.code, failure.code, cause?.message, failure.message].some(text => UNCONNECTED.test(text));
+}
+
+/**
+ * @param {any} failure of one try
+ * @returns {boolean} true if the try has no known outcome, so that only the same request may follow
+ */
+export function isUnsettled(failure) {
+  if (failure.stored) return failure.stored !== 'no';
+  return failure.status ? failure.status >= 500 : !isUnsent(failure);
+}
+
+/**
+ * @param {any} failure of one try
+ * @returns {boolean} true unless it is certain that this try stored nothing
+ */
+export function mayHaveStored(failure) {
+  const isOfAProxy = failure.status > 0 && !failure.stored && !isTidemarks(failure);
+  return isUnsettled(failure) || (isOfAProxy && !UNSTORED.includes(failure.status));
 }
 
 /** @param {URL} address */
@@ -99,7 +122,7 @@ export function isOutage(status) {
 /**
  * @param {any} failure
  * @param {number} bytes
- * @returns {boolean} true if a batch that stored nothing should go in halves, because its upload took too long
+ * @returns {boolean} true if a batch should go in halves, because its upload may have taken too long
  */
 export function isTooSlow(failure, bytes) {
   return failure.status === 408 && bytes > BATCH_BYTES_MIN;

@@ -1,5 +1,5 @@
 // Chooses the route of each batch: its stream's own, or a request that the batches of several streams share.
-import { bodyOfBatch, handOut, mayHaveStored, sendBatch } from './batches.js';
+import { bodyOfBatch, handOut, sendBatch } from './batches.js';
 import { BatchSize, mayPass } from './network.js';
 import { partOf, postParts } from './parts.js';
 import { newProducer, REQUESTS_MAX, spareProducers } from './producers.js';
@@ -158,7 +158,7 @@ export class Routes {
         call.stored = 'unknown';
       }
       bytes += part.bytes;
-      taken.push({ lane, first, done, part, tried: { calls, epoch, inDoubt: false } });
+      taken.push({ lane, first, done, part, tried: { calls, epoch } });
     }
     this.#shared.waiting.unshift(...passed);
     return taken;
@@ -200,8 +200,7 @@ export class Routes {
    * @param {boolean} isFinal the own route would give the same response
    */
   #retry(turn, failure, isFinal) {
-    turn.tried.inDoubt = mayHaveStored(failure);
-    if (isFinal) turn.tried.refusal = failure;
+    Object.assign(turn.tried, { failure, isFinal });
     this.#place(turn);
   }
 }

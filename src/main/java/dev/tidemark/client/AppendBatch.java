@@ -17,7 +17,7 @@ final class AppendBatch {
     /** Most events of a joined append with claimed times. Such times may scatter ids, and the server remembers only a few scattered ids for a retry. */
     private static final int TIMED_EVENTS_MAX = 32;
     /** Statuses of refusals that may be caused by one call of a batch, or by the batch's total size. */
-    private static final Set<Integer> OF_THE_CONTENT = Set.of(400, 413, 415, 422);
+    static final Set<Integer> OF_THE_CONTENT = Set.of(400, 413, 415, 422);
 
     final List<AppendCall> calls = new ArrayList<>(1);
     final AppendCall first;
@@ -88,10 +88,9 @@ final class AppendBatch {
     /** Marks the batch to be split in two, and returns true, if the refusal may concern only some of its calls. */
     boolean splitsAt(TidemarkException refusal) {
         // No earlier try can have stored a malformed body.
-        boolean storedNothing = refusal.stored() == TidemarkException.Stored.NO
-                || refusal.type().equals("urn:tidemark:problem:bad_body");
+        boolean isSettled = Doubt.of(refusal) != Doubt.OPEN || refusal.type().equals("urn:tidemark:problem:bad_body");
         boolean mayHelp = OF_THE_CONTENT.contains(refusal.status()) || NetworkRules.isTooSlow(refusal.status(), bytes);
-        if (!isJoined() || !storedNothing || !mayHelp) {
+        if (!isJoined() || !isSettled || !mayHelp) {
             return false;
         }
         calls.get(calls.size() / 2 - 1).endsBatch = true;
@@ -109,6 +108,6 @@ final class AppendBatch {
     }
 
     void failed(RuntimeException failure) {
-        calls.forEach(call -> call.failure = failure);
+        calls.forEach(call -> call.fail(failure));
     }
 }

@@ -39,6 +39,8 @@ final class AppendCall {
     // written by the holder of the producer's turn
     /** True if no later call may join this one. */
     boolean endsBatch;
+    /** True while a failed batch of this call may be stored. Also read by an interrupted caller. */
+    volatile boolean mayBeStored;
 
     @Nullable
     Appended appended;
@@ -86,6 +88,15 @@ final class AppendCall {
         ByteArrayOutputStream body = new ByteArrayOutputStream(1 << 10);
         events.forEach(event -> event.writeEnvelope(body));
         return body;
+    }
+
+    /** Sets the failure, with the doubt that an earlier batch has left. */
+    void fail(RuntimeException why) {
+        failure = mayBeStored && why instanceof TidemarkException e ? e.in(Doubt.REFUSED.then(e), "") : why;
+    }
+
+    boolean hasOutcome() {
+        return appended != null || failure != null;
     }
 
     boolean mayJoin() {

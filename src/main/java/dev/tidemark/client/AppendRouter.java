@@ -1,6 +1,5 @@
 package dev.tidemark.client;
 
-import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.Ids;
 import dev.tidemark.client.wire.JsonFields;
 import java.net.http.HttpHeaders;
@@ -62,7 +61,9 @@ final class AppendRouter {
             try {
                 return send(nodes.home, request, half);
             } catch (TidemarkException second) {
-                throw RetryPolicy.mayHaveStored(first) ? second.with(Stored.UNKNOWN, "") : second;
+                throw Doubt.of(first) == Doubt.NONE
+                        ? second
+                        : second.in(Doubt.of(first).then(second), "");
             }
         }
     }

@@ -92,7 +92,7 @@ final class CallQueue {
             TidemarkException failure = Http.interrupted(e);
             synchronized (this) {
                 if (waiting.remove(call)) {
-                    throw failure.with(TidemarkException.Stored.NO, "");
+                    throw failure.in(call.mayBeStored ? Doubt.REFUSED : Doubt.NONE, "");
                 }
             }
             if (call.turn.complete(false)) {
@@ -118,7 +118,15 @@ final class CallQueue {
         return batch;
     }
 
+    /** Removes the next call if it has got its outcome while it waited, as a part of an earlier batch. */
+    private synchronized @Nullable AppendCall nextEnded() {
+        return !waiting.isEmpty() && waiting.element().hasOutcome() ? waiting.remove() : null;
+    }
+
     private void passTurn() {
+        for (AppendCall ended = nextEnded(); ended != null; ended = nextEnded()) {
+            ended.end();
+        }
         AppendBatch batch = nextBatch();
         if (batch == null || (!batch.isJoined() && batch.first.sent == null && batch.first.turn.complete(true))) {
             return;

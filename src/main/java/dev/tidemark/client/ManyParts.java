@@ -49,7 +49,7 @@ final class ManyParts {
 
         void failed(TidemarkException e) {
             failure = e;
-            inDoubt |= RetryPolicy.mayHaveStored(e);
+            inDoubt |= Doubt.of(e) != Doubt.NONE;
         }
     }
 
@@ -99,8 +99,8 @@ final class ManyParts {
                 throw e;
             }
             TidemarkException all = e.status() == 404
-                    ? e.with(
-                            Stored.NO,
+                    ? e.in(
+                            Doubt.of(e),
                             "; appendMany needs a server that has POST /v1/events, so upgrade the server or check the URL")
                     : withEvent(e, open);
             open.forEach(part -> part.failed(all));

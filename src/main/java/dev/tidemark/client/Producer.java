@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If an append fails with {@link TidemarkException.Stored#UNKNOWN}, its events may have been stored. The producer is then <em>in doubt</em>, and further
  * appends throw {@link IllegalStateException}. Call {@link #resend} to resolve the doubt, at any time within the 24 hours for which the server remembers a
  * producer. Or call {@link #abandon} to continue without knowing. After any other failure nothing was stored, and the producer can be used as before. With
- * {@link #keepSending}, the producer resolves a doubt by itself.
+ * {@link #keepSending}, the producer resolves a doubt by itself. A doubt that a proxy's status below 500 has caused holds up no append: the next one takes the
+ * same number. If the first was stored, a producer with an id of your own then gets 409.
  */
 public final class Producer {
     /** Identifies this producer in {@link UnseenFailures}. A reference to the producer itself would keep the events of an append in doubt in memory. */

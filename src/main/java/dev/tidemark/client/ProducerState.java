@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class ProducerState {
     private static final String IN_DOUBT = "an earlier append is in doubt: resend() or abandon() it first";
     private static final String FENCED = "urn:tidemark:problem:producer_fenced";
+    private static final String BODY_CHANGED = "urn:tidemark:problem:body_changed";
     private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
     /**
      * Greatest age of an append in doubt that is resent automatically. After 15 minutes, a stream with many producers may forget a producer, and would then
@@ -55,7 +56,10 @@ final class ProducerState {
     private boolean keepsSending;
     private long epoch;
     private long seq;
+    private final FailedBatches failed = new FailedBatches();
     private @Nullable AppendBatch open;
+    /** True if a proxy has refused {@link #open}. The next append then takes its number, as after any refusal. */
+    private boolean isOpenRefused;
     /** The time at which the tries of {@link #open} began. */
     private long openedNs;
 
@@ -108,15 +112,19 @@ final class ProducerState {
      * Sends a new batch, and sets the outcomes of its calls.
      *
      * @param shared the result of {@link #offer}
-     * @return false if the calls must be sent again, in smaller batches
+     * @return false if some calls must be sent again, in other batches
      */
     boolean store(AppendBatch batch, SharedRequests.@Nullable Part shared) {
+        failed.keepFor(batch);
+        if (isOpenRefused) {
+            open = null;
+        }
         AppendBatch doubted = open;
         if (doubted != null && !keepsSending) {
             TidemarkException unsent = TidemarkException.of(TidemarkException.IN_DOUBT, IN_DOUBT, false, null)
                     .with(Stored.NO, ", or use keepSending()");
-            batch.calls.forEach(
-                    call -> call.failure = call.sent == null ? new IllegalStateException(IN_DOUBT) : unsent);
+            batch.calls.forEach(call ->
+                    call.fail(call.sent == null && !call.mayBeStored ? new IllegalStateException(IN_DOUBT) : unsent));
             return true;
         }
         long beganNs = resources.nodes.time.nowNs();
@@ -125,20 +133,61 @@ final class ProducerState {
             refuseIfOverdue(batch, shared);
             if (doubted != null) {
                 settle(doubted);
+                if (batch.first.hasOutcome()) {
+                    return batch.last().hasOutcome();
+                }
             }
             acknowledgement = sendPastALoss(batch, shared);
         } catch (TidemarkException e) {
+            // The user of a named producer may count on its numbers.
+            boolean maySkip = failed.mayHaveUsedNumber() && (keepsSending || !isNamed);
+            if (e.type().equals(BODY_CHANGED) && (maySkip || !failed.isEmpty())) {
+                return storeAfterEarlier(batch, e);
+            }
+            failed.add(batch, e);
             if (batch.splitsAt(e)) {
                 return false;
             }
-            if (e.stored() == Stored.UNKNOWN) {
-                open = batch;
-                openedNs = beganNs;
-            }
-            batch.failed(e);
+            fail(batch, e, beganNs);
             return true;
         }
         batch.first.warning = acknowledged(batch, acknowledgement);
+        return true;
+    }
+
+    private void fail(AppendBatch batch, TidemarkException why, long beganNs) {
+        batch.failed(why);
+        Doubt doubt = batch.first.failure instanceof TidemarkException own ? Doubt.of(own) : Doubt.NONE;
+        if (doubt != Doubt.NONE && open == null) {
+            open = batch;
+            isOpenRefused = doubt == Doubt.REFUSED;
+            openedNs = beganNs;
+        }
+    }
+
+    /** Like {@link #store}, after the server has reported that a batch which had failed is stored under this number. */
+    private boolean storeAfterEarlier(AppendBatch batch, TidemarkException refusal) {
+        TidemarkException why = refusal;
+        if (failed.isEmpty()) {
+            failed.settle();
+            seq++;
+            return store(batch, null);
+        }
+        for (AppendBatch earlier = failed.otherThan(batch); earlier != null; earlier = failed.otherThan(earlier)) {
+            Acknowledgement acknowledgement;
+            try {
+                acknowledgement = send(earlier, null, false);
+            } catch (TidemarkException e) {
+                why = e;
+                if (e.type().equals(BODY_CHANGED)) {
+                    continue;
+                }
+                break;
+            }
+            earlier.first.warning = acknowledged(earlier, acknowledgement);
+            return batch.first.hasOutcome() ? batch.last().hasOutcome() : store(batch, null);
+        }
+        fail(batch, why.in(Doubt.REFUSED, ""), resources.nodes.time.nowNs());
         return true;
     }
 
@@ -148,14 +197,15 @@ final class ProducerState {
      */
     private Acknowledgement sendPastALoss(AppendBatch batch, SharedRequests.@Nullable Part shared) {
         try {
-            return send(batch, shared);
+            return send(batch, shared, batch.isJoined());
         } catch (TidemarkException e) {
             if (!keepsSending || !e.type().equals(SEQ_GAP)) {
                 throw e;
             }
             warnInBackground("stream '" + stream + "' has lost appends that were acknowledged: " + e.detail());
+            failed.settle();
             nextEpoch();
-            return send(batch, null);
+            return send(batch, null, batch.isJoined());
         }
     }
 
@@ -171,15 +221,14 @@ final class ProducerState {
         if (outage != null
                 && batch.calls.stream().allMatch(call -> call.sent != null && call.sent.isOverdue())
                 && (shared == null || shared.needsOwnRoute())) {
-            throw outage.with(
-                    shared != null && shared.mayBeStored() ? Stored.UNKNOWN : Stored.NO,
+            throw outage.in(
+                    shared == null ? Doubt.NONE : shared.doubt(),
                     "; this append waited for that one until its deadline");
         }
     }
 
-    private Acknowledgement send(AppendBatch batch, SharedRequests.@Nullable Part shared) {
+    private Acknowledgement send(AppendBatch batch, SharedRequests.@Nullable Part shared, boolean hasHalves) {
         AtomicReference<SharedRequests.@Nullable Part> first = new AtomicReference<>(shared);
-        boolean hasHalves = batch.isJoined() && !batch.equals(open);
         try {
             return resources.retryPolicy.append(batch.bytes(), hasHalves, within -> {
                 SharedRequests.Part part = first.getAndSet(null);
@@ -219,6 +268,7 @@ final class ProducerState {
     private @Nullable Runnable acknowledged(AppendBatch batch, Acknowledgement acknowledgement) {
         resources.outage = null;
         open = null;
+        failed.settle();
         seq++;
         if (batch.first.kind == AppendCall.Kind.FINISH
                 && acknowledgement.whole().duplicate()) {
@@ -238,6 +288,7 @@ final class ProducerState {
     }
 
     private void nextEpoch() {
+        failed.giveUp();
         epoch++;
         seq = 0;
     }
@@ -272,12 +323,17 @@ final class ProducerState {
     private void settle(AppendBatch doubted) {
         if (resources.nodes.time.nowNs() - openedNs < RESEND_WITHIN.toNanos()) {
             try {
-                Runnable warning = acknowledged(doubted, send(doubted, null));
+                Runnable warning = acknowledged(doubted, send(doubted, null, false));
                 if (warning != null) {
                     var unused = Nodes.inBackground(warning);
                 }
                 return;
             } catch (TidemarkException e) {
+                if (e.type().equals(BODY_CHANGED) && failed.otherThan(doubted) != null) {
+                    // The next batch finds the stored one.
+                    open = null;
+                    return;
+                }
                 if (e.type().equals(FENCED)) {
                     // A higher epoch could shut out the run that has taken over.
                     open = null;
@@ -310,9 +366,12 @@ final class ProducerState {
         }
         Acknowledgement acknowledgement;
         try {
-            acknowledgement = send(batch, null);
+            acknowledgement = send(batch, null, false);
         } catch (TidemarkException e) {
-            throw e.with(Stored.UNKNOWN, "");
+            Doubt doubt = (isOpenRefused ? Doubt.REFUSED : Doubt.OPEN).then(e);
+            open = doubt == Doubt.NONE ? null : batch;
+            isOpenRefused = doubt == Doubt.REFUSED;
+            throw e.in(doubt, "");
         }
         forgetCaller();
         Runnable warning = acknowledged(batch, acknowledgement);

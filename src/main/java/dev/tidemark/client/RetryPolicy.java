@@ -1,6 +1,5 @@
 package dev.tidemark.client;
 
-import dev.tidemark.client.TidemarkException.Stored;
 import dev.tidemark.client.wire.Backoff;
 import dev.tidemark.client.wire.NetworkRules;
 import java.time.Duration;
@@ -102,6 +101,13 @@ final class RetryPolicy {
         return elastic == Elastic.NONE ? 0 : rules.uploadNs(bytes, timeouts);
     }
 
+    /** Keeps a tenth of the user's deadline from an upload. Otherwise a large body whose response is lost would get no second try. */
+    private long sparing(long leftNs) {
+        return elastic == Elastic.TRY
+                ? Math.min(leftNs, Math.max(responseWithin.toNanos(), leftNs - leftNs / 10))
+                : leftNs;
+    }
+
     private Duration within(long leftNs, long uploadNs) {
         return Duration.ofNanos(
                 elastic == Elastic.TRY_AND_DEADLINE
@@ -112,15 +118,16 @@ final class RetryPolicy {
     private <T> T run(Function<Duration, T> call, boolean append, long bytes, boolean hasHalves) {
         long endNs = time.nowNs() + deadline.toNanos();
         Backoff backoff = new Backoff(FIRST_WAIT_MS, LONGEST_WAIT_MS, new SplittableRandom());
-        boolean maybeStored = false;
+        Doubt doubt = Doubt.NONE;
+        boolean hasRepeated = false;
         int timeouts = 0;
         @Nullable TidemarkException response = null;
         while (true) {
             try {
                 long leftNs = Math.max(1_000_000, endNs - time.nowNs());
-                return call.apply(within(leftNs, uploadNs(bytes, timeouts)));
+                return call.apply(within(timeouts == 0 ? sparing(leftNs) : leftNs, uploadNs(bytes, timeouts)));
             } catch (TidemarkException failure) {
-                maybeStored |= mayHaveStored(failure);
+                doubt = doubt.then(failure);
                 if (failure.isTimeout() && timeouts++ == 0 && elastic == Elastic.TRY_AND_DEADLINE) {
                     // Otherwise a large body on a dead connection would get no second try.
                     endNs += uploadNs(bytes, 0);
@@ -130,9 +137,12 @@ final class RetryPolicy {
                 boolean tooLate = failure.status() == 0 && time.nowNs() >= endNs;
                 TidemarkException e = tooLate && response != null ? response : failure;
                 response = e.status() != 0 || e.type().equals(TidemarkException.INCOMPLETE) ? e : response;
-                Stored stored = append ? maybeStored ? Stored.UNKNOWN : Stored.NO : null;
-                TidemarkException soFar = e.with(stored, "");
-                boolean goesInHalves = hasHalves && !maybeStored && NetworkRules.isTooSlow(e.status(), bytes);
+                Doubt known = append ? doubt : null;
+                TidemarkException soFar = outcome(e, known, "");
+                boolean isTooSlow = hasHalves && doubt != Doubt.OPEN && NetworkRules.isTooSlow(e.status(), bytes);
+                // A gateway also sends 408 for a server that is slow to respond.
+                boolean goesInHalves = isTooSlow && (e.isTidemarks() || hasRepeated);
+                hasRepeated |= isTooSlow;
                 if (goesInHalves || !e.retryable() || !retryIf.test(soFar)) {
                     throw soFar;
                 }
@@ -140,32 +150,26 @@ final class RetryPolicy {
                 // Try once more even if the server asks for a longer pause than the caller can wait.
                 long waitMs = Math.min(e.retryAfterMs(), leftMs / 2) + backoff.nextMs();
                 if (leftMs <= waitMs) {
-                    throw e.with(
-                            stored, " (given up: no more tries within the deadline of " + deadline.toMillis() + " ms)");
+                    throw outcome(
+                            e,
+                            known,
+                            " (given up: no more tries within the deadline of " + deadline.toMillis() + " ms)");
                 }
-                pause(waitMs, stored);
+                pause(waitMs, known);
             }
         }
     }
 
-    /** True if a failed call may have had its effect anyway. */
-    static boolean mayHaveStored(TidemarkException e) {
-        if (e.stored() != null) {
-            return e.stored() == Stored.UNKNOWN;
-        }
-        return switch (e.type()) {
-            case TidemarkException.NOT_CONNECTED -> false;
-            case TidemarkException.CONNECTION_LOST, TidemarkException.INTERRUPTED, TidemarkException.NOT_UNDERSTOOD ->
-                true;
-            default -> e.status() >= 500;
-        };
+    /** @param doubt null for a call that isn't an append */
+    private static TidemarkException outcome(TidemarkException e, @Nullable Doubt doubt, String explanation) {
+        return doubt == null ? e.with(null, explanation) : e.in(doubt, explanation);
     }
 
-    private void pause(long ms, @Nullable Stored stored) {
+    private void pause(long ms, @Nullable Doubt doubt) {
         try {
             time.sleepMs(ms);
         } catch (InterruptedException e) {
-            throw Http.interrupted(e).with(stored, "");
+            throw outcome(Http.interrupted(e), doubt, "");
         }
     }
 }

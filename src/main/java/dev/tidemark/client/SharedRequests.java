@@ -67,8 +67,8 @@ final class SharedRequests {
             return outcome.join() instanceof Unsettled;
         }
 
-        boolean mayBeStored() {
-            return outcome.join() instanceof Unsettled unsettled && unsettled.mayBeStored;
+        Doubt doubt() {
+            return outcome.join() instanceof Unsettled unsettled ? unsettled.doubt : Doubt.NONE;
         }
 
         private int bytes() {
@@ -82,7 +82,7 @@ final class SharedRequests {
 
     private record Refused(TidemarkException why) implements Outcome {}
 
-    private record Unsettled(boolean mayBeStored) implements Outcome {}
+    private record Unsettled(Doubt doubt) implements Outcome {}
 
     /** The size of these requests, and of the batches on the streams' own routes. */
     final NetworkRules.BatchSize size;
@@ -166,7 +166,7 @@ final class SharedRequests {
         try {
             outcome = part.outcome.get(halfNs, TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            outcome = new Unsettled(!withdraw(part));
+            outcome = new Unsettled(withdraw(part) ? Doubt.NONE : Doubt.OPEN);
         } catch (InterruptedException e) {
             throw Http.interrupted(e).with(withdraw(part) ? Stored.NO : Stored.UNKNOWN, "");
         }
@@ -179,7 +179,8 @@ final class SharedRequests {
         try {
             return ownRoute.apply(within.minusNanos(Math.min(halfNs, time.nowNs() - beganNs)));
         } catch (TidemarkException e) {
-            throw ((Unsettled) outcome).mayBeStored ? e.with(Stored.UNKNOWN, "") : e;
+            Doubt earlier = ((Unsettled) outcome).doubt;
+            throw earlier == Doubt.NONE ? e : e.in(earlier.then(e), "");
         }
     }
 
@@ -187,7 +188,7 @@ final class SharedRequests {
 
     private void run() {
         for (List<Part> parts = take(); !parts.isEmpty(); parts = take()) {
-            List<Outcome> outcomes = areOpen() ? send(parts) : unsettled(parts, false);
+            List<Outcome> outcomes = areOpen() ? send(parts) : unsettled(parts, Doubt.NONE);
             for (int i = 0; i < parts.size(); i++) {
                 parts.get(i).outcome.complete(outcomes.get(i));
             }
@@ -236,11 +237,11 @@ final class SharedRequests {
             if (!e.retryable() && e.status() != 401) {
                 refusedUntilNs = time.nowNs() + REFUSED_NS;
             }
-            return unsettled(parts, RetryPolicy.mayHaveStored(e));
+            return unsettled(parts, Doubt.of(e));
         } catch (RuntimeException | Error e) {
             // No caller may be left waiting. If the cause lasts, each caller gets the failure on its own route.
             refusedUntilNs = time.nowNs() + REFUSED_NS;
-            return unsettled(parts, true);
+            return unsettled(parts, Doubt.OPEN);
         }
     }
 
@@ -273,12 +274,10 @@ final class SharedRequests {
         }
         TidemarkException why =
                 TidemarkException.ofResponse((int) JsonFields.of(problem).number("status", 0), 0, problem);
-        return why.retryable() || why.status() == 401
-                ? new Unsettled(RetryPolicy.mayHaveStored(why))
-                : new Refused(why);
+        return why.retryable() || why.status() == 401 ? new Unsettled(Doubt.of(why)) : new Refused(why);
     }
 
-    private static List<Outcome> unsettled(List<Part> parts, boolean mayBeStored) {
-        return Collections.nCopies(parts.size(), new Unsettled(mayBeStored));
+    private static List<Outcome> unsettled(List<Part> parts, Doubt doubt) {
+        return Collections.nCopies(parts.size(), new Unsettled(doubt));
     }
 }

@@ -65,6 +65,7 @@ public final class TidemarkException extends RuntimeException {
     private final transient @Nullable JsonFields fields;
 
     // set before the exception is thrown
+    private boolean isOnlyRefused;
     private transient @Nullable Map<String, TidemarkException> failedStreams;
     private transient @Nullable Map<String, Appended> appendedStreams;
 
@@ -154,6 +155,16 @@ public final class TidemarkException extends RuntimeException {
         return type.startsWith("urn:tidemark:problem:");
     }
 
+    /** True if Tidemark has refused the events, or their sum. */
+    boolean isOfContent() {
+        return isTidemarks() && AppendBatch.OF_THE_CONTENT.contains(status);
+    }
+
+    /** True if {@link #stored} is unknown only because of a proxy's refusal. */
+    boolean isOnlyRefused() {
+        return isOnlyRefused;
+    }
+
     /** Returns a retryable copy of a proxy's refusal. */
     TidemarkException asOutage() {
         return new TidemarkException(status, type, detail, true, stored, retryAfterMs, fields, null);
@@ -169,6 +180,13 @@ public final class TidemarkException extends RuntimeException {
     /** Returns a copy of this failure with another {@code stored} and a longer detail. Its cause is this failure, and its stack trace is the caller's. */
     TidemarkException with(@Nullable Stored what, String explanation) {
         return new TidemarkException(status, type, detail + explanation, retryable, what, 0, fields, this);
+    }
+
+    /** Like {@link #with}, for an append with this evidence. */
+    TidemarkException in(Doubt doubt, String explanation) {
+        TidemarkException copy = with(doubt == Doubt.NONE ? Stored.NO : Stored.UNKNOWN, explanation);
+        copy.isOnlyRefused = doubt == Doubt.REFUSED;
+        return copy;
     }
 
     /** Explains the 404 of a route that older servers lack. */

@@ -110,6 +110,7 @@ class JavaScriptIT {
             "aSeventhEventStreamGetsAnError",
             "withoutTheSharedRouteOneConnectionStaysFree",
             "aFollowerReturnsToAWebSocket",
+            "aFollowerKeepsItsEventStreamWhileWebSocketsAreRefused",
             "aFollowerReconnectsWhenThePageIsOnline",
             "aPathAsUrlIsThatOfThePage");
 
@@ -237,7 +238,7 @@ class JavaScriptIT {
         try (LineProgram node =
                 new LineProgram(Program.NODE.path(), "--test-reporter=tap", "src/test/js/transports.mjs")) {
             node.awaitEnd();
-            assertTrue(node.lines().containsAll(List.of("# pass 16", "# fail 0")), String.join("\n", node.lines()));
+            assertTrue(node.lines().containsAll(List.of("# pass 20", "# fail 0")), String.join("\n", node.lines()));
         }
     }
 

@@ -242,6 +242,38 @@ class ProducerIT {
     }
 
     @Test
+    void aProxysRefusalLeavesADoubtThatHoldsUpNoAppend() {
+        Answer forbidden = new Answer(403, "text/html", "", Map.of(), false);
+        answers(forbidden, STORED, forbidden, STORED);
+        TidemarkException end = assertThrows(TidemarkException.class, () -> producer.append(NewEvent.json("1")));
+        assertEquals(List.of(403, Stored.UNKNOWN, true), List.of(end.status(), end.stored(), producer.inDoubt()));
+        producer.append(NewEvent.json("2"));
+        assertThrows(TidemarkException.class, () -> producer.append(NewEvent.json("3")));
+        producer.resend();
+        assertEquals(List.of("writer 3 0", "writer 3 0", "writer 3 1", "writer 3 1"), numbers());
+    }
+
+    @Test
+    void theServersRefusalOfTheContentEndsThatDoubt() {
+        answers(new Answer(403, "text/html", "", Map.of(), false), problem(413, "\"retryable\":false"));
+        assertThrows(TidemarkException.class, () -> producer.append(NewEvent.json("1")));
+        assertEquals(
+                Stored.NO,
+                assertThrows(TidemarkException.class, producer::resend).stored());
+        assertFalse(producer.inDoubt());
+    }
+
+    @Test
+    void aProxysStatusLeavesManyStreamsInDoubt() {
+        TidemarkClient client = TidemarkClient.builder(server.url()).build(time);
+        for (int status : List.of(302, 403, 404, 408)) {
+            server.answer(request -> new Answer(status, "text/html", "", Map.of(), false));
+            TidemarkException end = assertThrows(TidemarkException.class, () -> client.appendMany(oneEventFor("a")));
+            assertEquals(Map.of("a", Stored.UNKNOWN), stored(end));
+        }
+    }
+
+    @Test
     void aRedirectIsNoSuccessEvenIfItIsFollowed() {
         Answer moved = new Answer(301, "text/html", "", Map.of("Location", server.url() + "/moved"), false);
         answers(moved, moved, Answer.json(200, "{\"events\":[],\"next\":null,\"complete\":true}"));

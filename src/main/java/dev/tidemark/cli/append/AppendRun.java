@@ -22,6 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -43,6 +44,9 @@ public final class AppendRun {
     private static final long OUTAGE_NS = 2_000_000_000L;
 
     private static final long REFUSED_PAUSE_MS = 2_000;
+    /** A gateway also sends 408 for a server that is slow to respond, so a batch is repeated once. */
+    private static final int SLOW_TRIES = 2;
+
     private static final int NOT_UNDERSTOOD = 400;
     /** Statuses of refusals that are about what was sent. */
     private static final Set<Integer> ABOUT_LINES = Set.of(NOT_UNDERSTOOD, 413, 415, 422);
@@ -54,6 +58,11 @@ public final class AppendRun {
     private static final String BODY_CHANGED = "urn:tidemark:problem:body_changed";
     private static final String FINISHED = "urn:tidemark:problem:finished";
     private static final String SEQ_GAP = "urn:tidemark:problem:seq_gap";
+
+    /** The server has stored a batch that a proxy refused, and so refuses its parts. */
+    private static final class StoredBefore extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
 
     private final TidemarkClient client;
     private final InputAdvice advice;
@@ -72,6 +81,11 @@ public final class AppendRun {
     /** The number of the first request for the lines that a follower has saved; negative without a follower. */
     private long chunkSeq = -1;
 
+    /** The number under which the parts of a refused batch are being sent; negative if there are none. */
+    private long dividedSeq = -1;
+    /** Tries of the batch under way that may still get a proxy's 408 before it goes in halves. */
+    private int slowTriesLeft;
+
     private long begunNs;
     /** Status of the failure that was reported last; -1 if none was reported since the last stored batch. */
     private int reportedStatus = -1;
@@ -89,6 +103,8 @@ public final class AppendRun {
     private volatile AppendTally done = AppendTally.NONE;
     private volatile boolean unreachable;
     private volatile @Nullable Batch underWay;
+    /** The largest batch that may be stored under the present number, while its parts are being sent. */
+    private volatile @Nullable Batch divided;
 
     public AppendRun(TidemarkClient.Builder server, String stream, LineRules rules, Retry retry, Terminal terminal) {
         this(server, client -> newProducer(client, stream), rules, retry, terminal);
@@ -275,7 +291,7 @@ public final class AppendRun {
      */
     private boolean sendAll(Batch batch) {
         try {
-            send(batch, batch.contentType(), batch.body());
+            send(batch, batch.contentType(), batch.body(), SLOW_TRIES);
             return true;
         } catch (TidemarkException e) {
             if (isRepeated(e)) {
@@ -291,18 +307,48 @@ public final class AppendRun {
                 return true;
             }
             if (learnLine(e, batch)) {
-                if (!repeating && producer.seq() == chunkSeq) {
+                if (!repeating && producer.seq() == chunkSeq && e.stored() == Stored.NO && divided == null) {
                     throw new Follower.TooLarge();
                 }
-                return sendHalves(batch);
+                return inPlaceOf(batch, e, () -> sendHalves(batch));
             }
-            List<Batch> parts = learnLimit(e) ? batch.split(batchLinesMax, batchBytesMax) : List.of();
-            if (parts.size() < 2) {
-                parts = withoutRefused(e, batch);
-            }
-            parts.forEach(this::sendOrSkip);
-            return true;
+            List<Batch> split = learnLimit(e) ? batch.split(batchLinesMax, batchBytesMax) : List.of();
+            List<Batch> parts = split.size() < 2 ? withoutRefused(e, batch) : split;
+            return inPlaceOf(batch, e, () -> {
+                parts.forEach(this::sendOrSkip);
+                return true;
+            });
         }
+    }
+
+    /** Sends the parts of a refused batch. The first takes the batch's number, so the server refuses it if a proxy has passed the batch on. */
+    private boolean inPlaceOf(Batch batch, TidemarkException refused, BooleanSupplier parts) {
+        if (isTidemarks(refused) && refused.stored() == Stored.NO) {
+            return parts.getAsBoolean();
+        }
+        long outerSeq = dividedSeq;
+        dividedSeq = producer.seq();
+        if (divided == null && refused.stored() == Stored.UNKNOWN) {
+            divided = batch;
+        }
+        try {
+            return parts.getAsBoolean();
+        } catch (StoredBefore e) {
+            dividedSeq = outerSeq;
+            divided = divided == null ? batch : divided;
+            try {
+                send(batch, batch.contentType(), batch.body(), Integer.MAX_VALUE);
+                return true;
+            } catch (TidemarkException again) {
+                throw failure(again, batch);
+            }
+        } finally {
+            dividedSeq = outerSeq;
+        }
+    }
+
+    private static boolean isTidemarks(TidemarkException refused) {
+        return refused.type().startsWith("urn:tidemark:");
     }
 
     private boolean sendHalves(Batch batch) {
@@ -323,7 +369,7 @@ public final class AppendRun {
     }
 
     private static boolean isTooSlow(TidemarkException refused, @Nullable Batch batch) {
-        return refused.status() == 408 && refused.stored() == Stored.NO && hasHalves(batch);
+        return refused.status() == 408 && hasHalves(batch);
     }
 
     /** True if the batch should go in halves, because it is too slow for the line, or too large for a proxy. Later batches are then smaller too. */
@@ -332,11 +378,8 @@ public final class AppendRun {
             lineSize.timedOut(batch.size());
             return true;
         }
-        boolean isOfAProxy = !refused.type().startsWith("urn:tidemark:") && refused.field("limit") == null;
-        if (refused.status() == 413
-                && refused.stored() == Stored.NO
-                && isOfAProxy
-                && batch.lines().size() > 1) {
+        boolean isOfAProxy = !isTidemarks(refused) && refused.field("limit") == null;
+        if (refused.status() == 413 && isOfAProxy && batch.lines().size() > 1) {
             lineSize.refused(batch.size());
             return true;
         }
@@ -392,7 +435,9 @@ public final class AppendRun {
 
     /** Returns the input's numbers of the lines that the server has refused. In a batch of one line, that line is the refused one. */
     private static Set<Long> refusedLines(TidemarkException refused, Batch batch) {
-        if (!ABOUT_LINES.contains(refused.status()) || isAboutCondition(refused) || refused.stored() != Stored.NO) {
+        boolean isSettled =
+                refused.stored() == Stored.NO || (refused.status() == NOT_UNDERSTOOD && !isTidemarks(refused));
+        if (!ABOUT_LINES.contains(refused.status()) || isAboutCondition(refused) || !isSettled) {
             return Set.of();
         }
         if (batch.lines().size() == 1) {
@@ -418,11 +463,11 @@ public final class AppendRun {
         Batch batch = new Batch(List.of(new Batch.Line(1, body, false, headers)), type);
         try {
             if (headers.length == 0) {
-                send(batch, type, body);
+                send(batch, type, body, Integer.MAX_VALUE);
             } else {
                 ByteArrayOutputStream envelope = new ByteArrayOutputStream();
                 batch.lines().get(0).writeExactly(envelope, JsonText.quote(type));
-                send(batch, Batch.ENVELOPES, envelope.toByteArray());
+                send(batch, Batch.ENVELOPES, envelope.toByteArray(), Integer.MAX_VALUE);
             }
         } catch (TidemarkException e) {
             throw failure(e, batch);
@@ -448,18 +493,23 @@ public final class AppendRun {
         }
     }
 
-    private void send(Batch batch, String type, byte[] body) {
+    /** @param slowTries the number of 408s at which the caller takes over, to send halves */
+    private void send(Batch batch, String type, byte[] body, int slowTries) {
         underWay = batch;
         begunNs = System.nanoTime();
-        while (true) {
+        slowTriesLeft = slowTries;
+        for (boolean isFirst = true; ; isFirst = false) {
             try {
-                stored(batch, producer.inDoubt() ? producer.resend() : producer.append(type, body, expect));
+                stored(batch, !isFirst && producer.inDoubt() ? producer.resend() : append(type, body));
                 lineSize.carried(batch.size(), System.nanoTime() - begunNs);
                 return;
             } catch (TidemarkException e) {
-                if (isRepeated(e) || isTooSlow(e, batch)) {
+                if (isRepeated(e) || (isTooSlow(e, batch) && slowTries == SLOW_TRIES)) {
                     underWay = null;
                     throw e;
+                }
+                if (e.type().equals(BODY_CHANGED) && producer.seq() == dividedSeq) {
+                    throw new StoredBefore();
                 }
                 if (passesLoss(e)) {
                     continue;
@@ -474,7 +524,20 @@ public final class AppendRun {
         }
     }
 
+    /** Appends under the present number, also if an earlier batch is in doubt there. */
+    private Appended append(String type, byte[] body) {
+        try {
+            return producer.append(type, body, expect);
+        } catch (IllegalStateException inDoubt) {
+            continueAt(producer.seq());
+            return producer.append(type, body, expect);
+        }
+    }
+
     private void continueAt(long seq) {
+        if (seq != producer.seq()) {
+            divided = null;
+        }
         producer = options.apply(client.producer(producer.stream(), producer.id(), 0, seq))
                 .onWarning(terminal::note);
     }
@@ -501,6 +564,7 @@ public final class AppendRun {
         done = done.plus(batch, appended, rules);
         expect = expect.after(appended);
         underWay = null;
+        divided = null;
         unreachable = false;
         if (reportedStatus >= 0) {
             reportedStatus = -1;
@@ -520,8 +584,10 @@ public final class AppendRun {
     }
 
     private boolean mayTryAgain(TidemarkException failed) {
+        boolean goesInHalves = isTooSlow(failed, underWay)
+                && (--slowTriesLeft == 0 || (slowTriesLeft < SLOW_TRIES && failed.stored() == Stored.NO));
         boolean again = mayBeTheRightServer(failed)
-                && !isTooSlow(failed, underWay)
+                && !goesInHalves
                 && System.nanoTime() - begunNs < retry.time().toNanos();
         if (again) {
             reportOutage(failed);
@@ -597,7 +663,8 @@ public final class AppendRun {
 
     /** Names the events that are stored for certain, and those that may be. */
     public String report() {
-        return inUnits(done.report(underWay));
+        Batch whole = divided;
+        return inUnits(done.report(whole == null ? underWay : whole, whole != null));
     }
 
     /** The last line of a run that worked. */

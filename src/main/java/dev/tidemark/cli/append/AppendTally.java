@@ -33,15 +33,17 @@ record AppendTally(
      * Names the events that are stored for certain, and those that may be.
      *
      * @param open the batch whose outcome is unknown
+     * @param isDivided true if parts of that batch were sent too
      */
-    String report(@Nullable Batch open) {
+    String report(@Nullable Batch open, boolean isDivided) {
         String sure = "Stored: " + events + " events, up to line " + throughLine + ", last id " + lastId + exceptions();
         if (open == null) {
             return events == 0 ? "Nothing was stored" : sure + "; nothing after that";
         }
         String lines =
                 open.first() == open.last() ? "line " + open.first() : "lines " + open.first() + " to " + open.last();
-        return (events == 0 ? "" : sure + ". ") + "Unknown: " + lines + ", all or none; nothing after that";
+        return (events == 0 ? "" : sure + ". ") + "Unknown: " + lines + (isDivided ? "" : ", all or none")
+                + "; nothing after that";
     }
 
     /** The last line of a run that worked. */

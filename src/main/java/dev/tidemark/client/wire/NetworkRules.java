@@ -54,6 +54,17 @@ public final class NetworkRules {
         return status / 100 == 3 || status == 404 || status >= 500;
     }
 
+    /**
+     * True if a status proves that nothing was stored, whoever has sent it: a moved address, a refusal before the request is read, and those that only the server
+     * has a reason for. Any other may replace the server's response, as a gateway's 408 or an error page does.
+     */
+    public static boolean isUnstored(int status) {
+        return switch (status) {
+            case 301, 308, 401, 407, 409, 410, 411, 412, 413, 414, 415, 422, 429, 431 -> true;
+            default -> false;
+        };
+    }
+
     /** True if followers and workers retry a status, even if the server doesn't call it retryable. */
     public static boolean isOutlasted(int status) {
         return status == 408 || status >= 500;
@@ -61,7 +72,7 @@ public final class NetworkRules {
 
     // ---- when a batch shrinks
 
-    /** True if a batch that stored nothing should go in halves, because its upload took too long. */
+    /** True if a batch should go in halves, because its upload may have taken too long. */
     public static boolean isTooSlow(int status, long bytes) {
         return status == 408 && isLarge(bytes);
     }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commands behind the proxy of {@link BadNetworkIT}, with their real times. */
@@ -62,6 +63,64 @@ class CommandsOnABadNetworkIT {
         }
         assertTrue(proxy.hasStruck());
         assertEquals(lines, stored("halves" + status));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"408, 1", "408, 3", "413, 1"})
+    void linesAreStoredOnceIfAProxyReplacesResponses(int status, int responses) throws Exception {
+        proxy.replaceResponses("POST", 5_000, status, responses);
+        String stream = "replaced" + status + "-" + responses;
+        List<String> lines = lines(100, 220);
+        String said = run("append " + stream, lines);
+        assertTrue(said.contains("100 events") && said.contains("exit 0"), said);
+        assertTrue(proxy.hasStruck());
+        assertEquals(lines, stored(stream));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void linesOfAnImportAreStoredOnceAndNeverDenied(int responses) throws Exception {
+        proxy.replaceResponses("POST", 5_000, 408, responses);
+        List<String> lines = IntStream.range(0, 100)
+                .mapToObj(n -> "{\"t\":" + (1_750_000_000_000L + n) + ",\"x\":\"" + "x".repeat(200) + "\"}")
+                .toList();
+        String words = "import history" + responses + " --by-time --time-field t";
+        String said = run(words, lines);
+        assertTrue(said.contains("Unknown: lines 1 to 100"), said);
+        proxy.heal();
+        said = run(words, lines);
+        assertTrue(said.contains("passed over 100") && said.contains("exit 0"), said);
+        assertEquals(lines, stored("history" + responses));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {302, 400, 403, 404, 408, 413, 499})
+    void appendNamesTheLinesWhoseResponseNeverPasses(int status) throws Exception {
+        proxy.replaceResponses("POST", 15_000, status, Integer.MAX_VALUE);
+        List<String> lines = lines(100, 220);
+        String said = run("append never" + status + " --retry-for 1s", lines);
+        assertTrue(said.contains("Unknown: lines 1 to 100") && said.contains("exit 1"), said);
+        assertEquals(lines, stored("never" + status));
+    }
+
+    @Test
+    void aFollowedFileIsStoredOnceIfAProxyReplacesResponses() throws Exception {
+        proxy.replaceResponses("POST", 5_000, 408, 3);
+        List<String> lines = lines(300, 220);
+        String file = Files.write(dir.resolve("replaced"), lines).toString();
+        try (LineProgram append = Command.start("append", "replaced", "--follow-file", file, "--url", url)) {
+            Waiting.await()
+                    .ignoreException(IllegalStateException.class)
+                    .untilAsserted(() -> assertEquals(lines, stored("replaced"), append.lines()::toString));
+        }
+    }
+
+    private String run(String words, List<String> lines) throws Exception {
+        Path file = Files.write(dir.resolve("lines"), lines);
+        try (LineProgram command = Command.inShell(url, "tidemark " + words + " " + file)) {
+            command.awaitEnd();
+            return String.join("\n", command.lines());
+        }
     }
 
     @Test

@@ -32,7 +32,7 @@ import java.util.regex.Pattern;
 public final class FaultyProxy extends TcpProxy {
     private record Loss(String text, Runnable meanwhile) {}
 
-    private record Replacement(int bodyBytesMin, int status) {}
+    private record Replacement(String text, int bodyBytesMin, int status, AtomicInteger left) {}
 
     private static final class Link {
         final Socket client;
@@ -121,7 +121,12 @@ public final class FaultyProxy extends TcpProxy {
 
     /** Passes on the next request with so large a body, and replaces its response with a page. */
     public void replaceResponse(int bodyBytesMin, int status) {
-        replacement.set(new Replacement(bodyBytesMin, status));
+        replaceResponses("", bodyBytesMin, status, 1);
+    }
+
+    /** The same for several requests whose heads contain the text. */
+    public void replaceResponses(String text, int bodyBytesMin, int status, int requests) {
+        replacement.set(new Replacement(text, bodyBytesMin, status, new AtomicInteger(requests)));
     }
 
     /** Cuts the open connections, and responds to the next requests with a page. */
@@ -227,7 +232,10 @@ public final class FaultyProxy extends TcpProxy {
                 return;
             }
             Replacement due = replacement.get();
-            if (due != null && bytes >= due.bodyBytesMin() && replacement.compareAndSet(due, null)) {
+            if (due != null
+                    && bytes >= due.bodyBytesMin()
+                    && head.contains(due.text())
+                    && due.left().getAndDecrement() > 0) {
                 link.replacedBy = due.status();
             }
             server.write(head.replaceFirst(" /as/[^/ ]+", " ").getBytes(ISO_8859_1));
