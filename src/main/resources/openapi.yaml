@@ -203,9 +203,19 @@ paths:
         | any other, except forms | one event of that type |
 
         JSON and `text/*` are UTF-8, or UTF-16 with a byte order mark; the mark is dropped. Another `charset` is taken for a body
-        that has only ASCII. Headers aren't stored.
+        that has only ASCII.
+
+        The request's headers aren't stored, unless the query parameter `headers` names them. That parameter stands under
+        `x-other-parameters`, because generated Java clients have an argument of that name.
 
         For exactly-once, send `Producer-Id`, `Producer-Epoch` and `Producer-Seq` together, or `Idempotency-Key`.
+      x-other-parameters:
+        - name: headers
+          in: query
+          description: |
+            Names of the request's headers that each event keeps, separated by commas. Allowed are those of the setting
+            `http.event_headers`, and `tidemark-sender`. Absent ones are skipped. Not with envelopes.
+          schema: {type: string}
       parameters:
         - name: ack
           in: query
@@ -223,12 +233,6 @@ paths:
           in: query
           description: True if the body is JSON in any layout, and each element of an array is an event, or an envelope.
           schema: {type: boolean, default: false}
-        - name: headers
-          in: query
-          description: |
-            Names of the request's headers that each event keeps, separated by commas. Allowed are those of the setting
-            `http.event_headers`, and `tidemark-sender`. Absent ones are skipped. Not with envelopes.
-          schema: {type: string}
         - name: cloudevent
           in: query
           description: True to store a CloudEvent of binary mode, with its `ce-` headers, as `application/cloudevents+json`.

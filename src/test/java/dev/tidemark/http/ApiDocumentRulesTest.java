@@ -94,6 +94,15 @@ class ApiDocumentRulesTest {
     }
 
     @Test
+    void noParameterHasTheNameOfAGeneratedArgument() {
+        assertNone(
+                "move it to 'x-other-parameters', or the Java client doesn't compile",
+                (path, node) -> path.matches(".*/parameters/[^/]+")
+                        && node.get("name") instanceof String name
+                        && name.equalsIgnoreCase("headers"));
+    }
+
+    @Test
     void aResponseOfJsonHasNoSecondType() {
         assertNone(
                 "move the others to 'x-streamed-content'",

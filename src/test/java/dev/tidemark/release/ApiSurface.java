@@ -27,6 +27,7 @@ final class ApiSurface {
                         List<Object> parameters =
                                 new ArrayList<>(list(api.map(item).get("parameters")));
                         parameters.addAll(list(api.map(operation).get("parameters")));
+                        parameters.addAll(list(api.map(operation).get("x-other-parameters")));
                         api.operation("http " + method + " " + path, api.map(operation), parameters);
                     }
                 }));

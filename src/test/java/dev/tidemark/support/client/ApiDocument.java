@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 
@@ -78,7 +79,8 @@ public final class ApiDocument {
     }
 
     private List<JsonObject> parameters(JsonObject of) {
-        return of.getJsonArray("parameters", new JsonArray()).stream()
+        return Stream.of("parameters", "x-other-parameters")
+                .flatMap(key -> of.getJsonArray(key, new JsonArray()).stream())
                 .map(parameter -> resolved((JsonObject) parameter))
                 .toList();
     }
