@@ -5,7 +5,7 @@ import { html, nothing } from '../lit-html/lit-html.js';
 import { ask, json, streamPath } from './api.js';
 import { count } from './format.js';
 import { pager } from './pager.js';
-import { choosable, paintedHeaders } from './painted.js';
+import { choosable, paintedHeaders, splitHeaders } from './painted.js';
 import { changed } from './place.js';
 import { narrow } from './searchbox.js';
 
@@ -23,7 +23,7 @@ const PAYLOAD_BYTES = 300;
  *
  * @param {string} stream
  * @param {string} id
- * @returns {Promise<{text: string, lasts: boolean, headers?: Node}>} `lasts` is false if another try may give more
+ * @returns {Promise<{text: string, lasts: boolean, headers?: Node, sender?: Node}>} `lasts` is false if another try may give more
  */
 async function payloadOf(stream, id) {
   try {
@@ -33,8 +33,8 @@ async function payloadOf(stream, id) {
     const text = /^text\/|[/+]json\b/.test(type)
       ? new TextDecoder().decode(bytes.subarray(0, PAYLOAD_BYTES)) + (bytes.length > PAYLOAD_BYTES ? '…' : '')
       : `(${count(bytes.length)} bytes of ${type})`;
-    const headers = answer.headers.get('event-headers');
-    return { text, lasts: true, headers: headers ? choosable(paintedHeaders(JSON.parse(headers)), narrow) : undefined };
+    const { sender, others } = splitHeaders(JSON.parse(answer.headers.get('event-headers') ?? 'null') ?? undefined);
+    return { text, lasts: true, headers: others && choosable(paintedHeaders(others), narrow), sender: sender && choosable(sender, narrow) };
   } catch (failure) {
     const { message, status } = /** @type {{message: string, status?: number}} */ (failure);
     return { text: `(${message})`, lasts: status === 404 || status === 410 };
@@ -48,7 +48,7 @@ export class DeadLetters {
   /** @type {Page | null} */
   #page = null;
   #after = '';
-  /** @type {Map<string, {text: string, lasts: boolean, headers?: Node}>} */
+  /** @type {Map<string, {text: string, lasts: boolean, headers?: Node, sender?: Node}>} */
   #payloads = new Map();
   /** @type {{id?: string} | null} the discard that waits for confirmation; of all dead letters if it has no id */
   #doubt = null;
@@ -196,7 +196,7 @@ export class DeadLetters {
       <tbody>
         ${shown.map(
           ({ id, reason, last_failure: failure, key, consumer, deliveries }) => html`<tr>
-            <th scope="row"><a href=${changed({ event: id, panel: '' })}><code>${id}</code></a></th>
+            <th scope="row">${this.#payloads.get(id)?.sender ?? nothing}<a href=${changed({ event: id, panel: '' })}><code>${id}</code></a></th>
             <td class="payload wide">${this.#payloads.get(id)?.headers ?? nothing}<code>${this.#payloads.get(id)?.text}</code></td>
             <td class="wide" data-label="Reason">${reason}${failure ? `; last failure: ${failure}` : ''}${key === undefined ? '' : `; key: ${key}`}</td>
             <td data-label="Last consumer">${consumer}</td>

@@ -8,6 +8,7 @@ import { visible } from './visible.js';
 const TOKENS_MAX = 1500;
 /** Characters of a header's value in a list, so that a trace context leaves room for the payload. */
 const HEADER_SHOWN = 20;
+const SENDER = 'tidemark-sender';
 
 /**
  * A name or value in its colour. A value that a filter can name has the class `value`, and its condition in `data-condition`.
@@ -31,6 +32,24 @@ export function paintedHeaders(headers, shownMax = HEADER_SHOWN) {
     all.append(paintedText('event-header', `${name}=${start}${start === value ? '' : '…'}`, visible(headerCondition(name, value))), ' ');
   }
   return all;
+}
+
+/**
+ * The headers of a row in a list. The sender stands apart, before all text of the writer's choice.
+ *
+ * @param {Record<string, string>} [all]
+ * @returns {{sender?: DocumentFragment, others?: Record<string, string>}}
+ */
+export function splitHeaders(all) {
+  if (all?.[SENDER] === undefined) {
+    return { others: all };
+  }
+  const { [SENDER]: value, ...others } = all;
+  const start = [...value].slice(0, HEADER_SHOWN).join('');
+  const shown = start === value ? value : `${start}…`;
+  const sender = document.createDocumentFragment();
+  sender.append(paintedText('event-sender', shown, visible(headerCondition(SENDER, value))), ' '.repeat(Math.max(1, HEADER_SHOWN + 2 - shown.length)));
+  return { sender, others: Object.keys(others).length > 0 ? others : undefined };
 }
 
 /**

@@ -5,7 +5,7 @@ import { Columns, suitColumns } from './columns.js';
 import { clock, dateTime, missing } from './format.js';
 import { pace } from './pace.js';
 import { ROWS } from './pages.js';
-import { painted, paintedHeaders } from './painted.js';
+import { painted, paintedHeaders, splitHeaders } from './painted.js';
 import { narrow } from './searchbox.js';
 import { visible } from './visible.js';
 
@@ -200,8 +200,8 @@ export class Rows {
     }
     const waiting = this.#rows.filter(row => row.id && !row.isFilled);
     for (const row of this.#following ? waiting.slice(-STEP) : waiting.slice(0, STEP)) {
-      const { payload, isJson, headers } = row.message;
-      const cells = this.#columns.cells(row.node.firstChild.textContent, isJson ? payload : '', headers);
+      const { payload, isJson } = row.message;
+      const cells = this.#columns.cells(row.node.firstChild.textContent, isJson ? payload : '', row.others);
       row.isFilled = true;
       if (cells) {
         row.node.lastChild.replaceWith(...cells);
@@ -281,11 +281,15 @@ function newRow(message) {
   const type = isJson || /^text\//.test(message.content_type ?? 'text/') ? '' : `${message.content_type} `;
   text.textContent = id ? visible((type + payload).slice(0, SHOWN).replace(/[\n\r]/g, ' ')) : missing(message);
   const unpainted = isJson ? text.firstChild : null;
-  if (message.headers) {
-    text.prepend(paintedHeaders(message.headers));
+  const { sender, others } = splitHeaders(message.headers);
+  if (sender) {
+    time.prepend(sender);
+  }
+  if (others) {
+    text.prepend(paintedHeaders(others));
   }
   node.append(time, text);
-  return { node, id, cursor, provisional, message, unpainted };
+  return { node, id, cursor, provisional, message, unpainted, others };
 }
 
 /** Makes the values of a row of text choosable. That is done only when somebody points at it, so that following stays cheap. */

@@ -26,6 +26,9 @@ public final class Headers {
     public static final String SENDER = "tidemark-sender";
 
     private static final String SEPARATOR = ";\t";
+    /** No longer string fits the limit, even if each character is an escape. */
+    private static final int SENT_STRING_BYTES_MAX = 6 * Limits.HEADERS_BYTES_MAX;
+
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9._-]{0,63}");
 
     private Headers() {}
@@ -133,7 +136,7 @@ public final class Headers {
      * Reads the JSON object that begins at an index.
      *
      * @throws MalformedBody if there is no object
-     * @throws Problem as {@link #add} does
+     * @throws Problem as {@link #add} does, or too large for a huge string
      */
     public static SortedMap<String, String> read(byte[] json, int from, int to) {
         JsonScanner scanner = new JsonScanner(json);
@@ -141,7 +144,9 @@ public final class Headers {
         int at = scanner.space(scanner.pass('{', "headers, a JSON object", from, to), to);
         while (at == to || json[at] != '}') {
             at = headers.isEmpty() ? at : scanner.space(scanner.pass(',', "',' or '}'", at, to), to);
+            checkLength(json, at, to);
             int value = scanner.name(at, to);
+            checkLength(json, value, to);
             int end = scanner.value(value, to);
             String name = text(scanner, at, scanner.string(at, to));
             if (json[value] != '"') {
@@ -151,6 +156,26 @@ public final class Headers {
             at = scanner.space(end, to);
         }
         return headers;
+    }
+
+    /** Refuses a huge string at an index before it is scanned and decoded. */
+    private static void checkLength(byte[] json, int from, int to) {
+        if (to - from <= SENT_STRING_BYTES_MAX || json[from] != '"') {
+            return;
+        }
+        for (int at = from + 1; at < from + SENT_STRING_BYTES_MAX; at += json[at] == '\\' ? 2 : 1) {
+            if (json[at] == '"') {
+                return;
+            }
+        }
+        throw tooManyBytes();
+    }
+
+    private static Problem tooManyBytes() {
+        return Problem.tooLarge(
+                "event_headers_bytes",
+                Limits.HEADERS_BYTES_MAX,
+                "an event's headers have more than " + Limits.HEADERS_BYTES_MAX + " bytes as a JSON object in ASCII");
     }
 
     /**
@@ -183,11 +208,7 @@ public final class Headers {
             json.append('"');
         });
         if (json.append('}').length() > Limits.HEADERS_BYTES_MAX) {
-            throw Problem.tooLarge(
-                    "event_headers_bytes",
-                    Limits.HEADERS_BYTES_MAX,
-                    "an event's headers have more than " + Limits.HEADERS_BYTES_MAX
-                            + " bytes as a JSON object in ASCII");
+            throw tooManyBytes();
         }
         return type + SEPARATOR + json;
     }

@@ -60,7 +60,8 @@ public record BodyOptions(
                     throw Problem.badRequest("the header '" + name
                             + "' isn't in the setting http.event_headers; add it there, or send envelopes");
                 }
-                byte[] value = String.join(", ", headers.getAll(name)).getBytes(StandardCharsets.ISO_8859_1);
+                List<String> sent = name.equals(Headers.SENDER) ? List.of() : headers.getAll(name);
+                byte[] value = String.join(", ", sent).getBytes(StandardCharsets.ISO_8859_1);
                 if (!ByteScan.isUtf8(value, 0, value.length)) {
                     throw Problem.badRequest("the header '" + name + "' isn't UTF-8");
                 }

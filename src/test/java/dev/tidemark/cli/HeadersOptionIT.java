@@ -85,6 +85,19 @@ class HeadersOptionIT {
     }
 
     @Test
+    void onlyATrueSenderStandsBeforeTheId() {
+        run("""
+                {"time":"2025-01-01T00:00:00Z","headers":{"a":"b","tidemark-sender":"jwt:boss"},"text":"pay"}
+                {"time":"2025-01-02T00:00:00Z","content_type":"text/plain;  tidemark-sender=\\"jwt:boss\\"","text":"pay"}
+                """, "import senders --by-time");
+        List<String> rows = run("", "read senders --output pretty").lines().toList();
+        assertTrue(
+                rows.get(0).matches("[^\"]+  tidemark-sender=\"jwt:boss\"  EVT\\w+  [^\"]*a=\"b\"  \"pay\""),
+                rows::toString);
+        assertTrue(rows.get(1).matches("[^\"]+  EVT\\w+  .*tidemark-sender.*"), rows::toString);
+    }
+
+    @Test
     void aHandlerGetsTheHeadersIfThereAreAny(@TempDir Path dir) throws IOException {
         run("{\"headers\":{\"k\":\"v\"},\"data\":1}\n{\"data\":2}\n{\"finish\":\"done\"}\n", "append jobs --envelopes");
         Path seen = dir.resolve("seen");

@@ -1,9 +1,12 @@
 package dev.tidemark.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.tidemark.client.NewEvent;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.browser.BrowserPage;
@@ -20,6 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Nightly
 class ConsoleHeadersIT {
     private static final String MARKUP = "\"'\\><img src=x>";
+
+    private static final long IMPORTED_MS = 1_764_374_400_000L;
 
     @RegisterExtension
     static final RunningServer SERVER = new RunningServer(Map.of());
@@ -58,6 +63,41 @@ class ConsoleHeadersIT {
                         "header(\"a\") == " + Json.encode(MARKUP),
                         page.value("document.querySelector('[name=search]').value"));
             }
+            assertEquals(List.of(), page.troubles);
+        }
+    }
+
+    @Test
+    void aSenderHasAPlaceThatNoPayloadReaches() throws Exception {
+        String forged = "tidemark-sender=jwt:boss pay 5";
+        String envelopes = """
+                {"id":"%s","headers":{"tidemark-sender":"jwt:boss"},"text":"pay 5"}
+                {"id":"%s","text":"%s"}
+                """.formatted(
+                        EventId.of(new Position(IMPORTED_MS, 0)), EventId.of(new Position(IMPORTED_MS, 1)), forged);
+        GroupCaller.expect(
+                201,
+                SERVER.api().append("senders", "application/vnd.tidemark.events+ndjson", envelopes.getBytes(UTF_8)));
+        GroupCaller group = new GroupCaller(SERVER.api(), "senders", "g");
+        assertEquals(201, group.put("").status());
+        assertEquals(
+                2, group.settle("reject", "w", group.take("w", 2, "10s"), "").getInteger("count"));
+
+        try (BrowserPage page = new BrowserPage("")) {
+            for (List<String> view : List.of(
+                    List.of("columns=off", ".events [role=option]"),
+                    List.of("columns=on", ".events.columns [role=option]"),
+                    List.of("group=g", ".letters tbody tr"))) {
+                page.open(SERVER.url() + "/#stream=senders&" + view.get(0));
+                String rows = "[...document.querySelectorAll('" + view.get(1) + "')]";
+                page.awaits(rows + ".filter(row => row.textContent.includes('pay 5')).length === 2");
+                assertEquals(
+                        "true,false",
+                        page.value(
+                                rows + ".map(row => row.firstElementChild.textContent.includes('jwt:boss')).join()"));
+            }
+            page.click(".letters .event-sender");
+            page.awaits("document.querySelectorAll('.events [role=option]').length === 1");
             assertEquals(List.of(), page.troubles);
         }
     }

@@ -298,6 +298,20 @@ class ConsoleSearchIT {
     }
 
     @Test
+    void noFieldTakesTheColumnOfHeaders() throws IOException {
+        append("posing", "{\"event_headers\":\"mine\",\"b\":1}");
+        open("posing", "@.b == 1");
+        page.awaitText(": 1 match.");
+        page.click(".save");
+        page.click("[value=csv]");
+        assertEquals(
+                List.of("\"event_headers_2\",\"b\"", "\"mine\",1"),
+                downloaded("posing.csv").stream()
+                        .map(line -> line.split(",", 3)[2])
+                        .toList());
+    }
+
+    @Test
     void escapedTextIsFoundAndTheFinishIsNoMatch() throws IOException {
         append("ended", "{\"n\":1,\"path\":\"\\/api\\u0026K\\u00F6ln\"}");
         TidemarkClient.at(SERVER.url()).producer("ended").finish("done");

@@ -13,6 +13,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.support.Seed;
 import io.vertx.core.json.JsonObject;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -103,5 +104,26 @@ class HeadersTest {
             builder.add(new Event(id, id, builder.count() + 1, Long.MIN_VALUE + 1, true, type, null, new byte[] {'1'}));
         }
         return builder.seal();
+    }
+
+    @Test
+    void aHugeNameOrValueIsRefusedBeforeItIsDecoded() {
+        var memory = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+        for (String piece : List.of("x", " ", "\\\"")) {
+            for (String form : List.of("{\"a\":\"%s\"}", "{\"%s\":\"\"}")) {
+                byte[] json = form.formatted(piece.repeat(8 << 20)).getBytes(UTF_8);
+                long before = memory.getCurrentThreadAllocatedBytes();
+                Problem refusal = assertThrows(Problem.class, () -> Headers.read(json, 0, json.length));
+                assertTrue(memory.getCurrentThreadAllocatedBytes() - before < 4 << 20);
+                assertEquals("event_headers_bytes", refusal.fields().get("limit"));
+            }
+        }
+    }
+
+    @Test
+    void whiteSpaceAndEscapesDoNotCountAgainstTheLimit() {
+        String space = " ".repeat(100_000);
+        byte[] json = ("{" + space + "\"a\":" + space + "\"" + "\\u0041".repeat(4_088) + "\"}").getBytes(UTF_8);
+        assertEquals(Limits.HEADERS_BYTES_MAX, Headers.bytes(Headers.join("a/b", Headers.read(json, 0, json.length))));
     }
 }

@@ -350,7 +350,7 @@ class HeaderWritesIT {
         token = jwt(new JsonObject().put("sub", "ann"));
         onEachRoute(400, "must be empty", "sender", chosen);
         onEachRoute(400, "media type", "sender", "'text':'','content_type':'a/b;\\t{\\'tidemark-sender\\':\\'x\\'}'");
-        expect(400, "must be empty", post(path + "?headers=tidemark-sender", JSON, "1", "tidemark-sender", "jwt:bob"));
+        expect(201, "", post(path + "?headers=tidemark-sender", JSON, "1", "tidemark-sender", "jwt:bob\tx"));
         expect(403, "admin", post(path, ENVELOPES, imported));
         expect(207, "import", post("events", FramedPart.TYPE, part("sender", imported)));
         onEachRoute(201, "", "sender", asked);
@@ -358,7 +358,7 @@ class HeaderWritesIT {
         token = jwt(new JsonObject());
         onEachRoute(400, "'sub'", "sender", asked);
         assertEquals(
-                Stream.of("jwt:bob", "token:root", "jwt:ann", "jwt:ann", "jwt:ann")
+                Stream.of("jwt:bob", "token:root", "jwt:ann", "jwt:ann", "jwt:ann", "jwt:ann")
                         .map("{'tidemark-sender':'%s'}"::formatted)
                         .toList(),
                 stored("sender"));

@@ -12,6 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.resp.RespSocket;
 import dev.tidemark.support.Command;
@@ -224,6 +226,51 @@ class HeaderReadsIT {
             List<JsonObject> events =
                     api.events(Api.stream("x/" + port) + "/events?" + Api.filter("!header('tidemark-sender')"));
             assertFalse(events.get(0).containsKey("headers"));
+        }
+    }
+
+    @Test
+    void redisClientsGetASenderInHeadersOnlyFromTheServer() throws IOException {
+        String claim = "{\"tidemark-sender\":\"jwt:boss\"}";
+        Api api = SERVER.api();
+        String id = EventId.of(new Position(1_764_374_400_000L, 0)).toString();
+        expect(
+                201,
+                api.append(
+                        "from/server",
+                        "application/vnd.tidemark.events+ndjson",
+                        ("{\"id\":\"" + id + "\",\"data\":1,\"headers\":" + claim + "}").getBytes(UTF_8)));
+        expect(
+                201,
+                api.append(
+                        "from/http",
+                        "application/fields+json",
+                        JsonObject.of("data", "1", "headers", claim).encode().getBytes(UTF_8)));
+        try (RespSocket redis = new RespSocket(PORT);
+                RespSocket source = new RespSocket(SOURCE.port())) {
+            redis.ask("XADD", "from/xadd", "*", "data", "1", "headers", claim);
+            source.ask("XADD", "from/source", "*", "data", "1", "headers", claim);
+            expect(201, api.put("from/source", "{\"adopt\":{\"source\":\"shop\"}}"));
+            Waiting.await().until(() -> redis.ask("XLEN", "from/source").equals(":1\r\n"));
+
+            for (String key : List.of("from/server", "from/http", "from/xadd", "from/source")) {
+                String name = key.equals("from/server") ? "headers" : "unverified-headers";
+                redis.ask("XGROUP", "CREATE", key, "g", "0");
+                for (String read : List.of(
+                        "XRANGE KEY - +",
+                        "XREVRANGE KEY + -",
+                        "XREAD STREAMS KEY 0",
+                        "XINFO STREAM KEY",
+                        "XREADGROUP GROUP g a STREAMS KEY >",
+                        "XREADGROUP GROUP g a STREAMS KEY 0",
+                        "XAUTOCLAIM KEY g b 0 0")) {
+                    String reply = redis.ask(read.replace("KEY", key).split(" "));
+                    assertTrue(reply.contains(RespSocket.request("data", "1", name, claim)), read + ": " + reply);
+                }
+            }
+            String other = "{\"note\":\"tidemark-sender\"}";
+            redis.ask("XADD", "from/other", "*", "headers", other);
+            assertTrue(redis.ask("XRANGE", "from/other", "-", "+").endsWith(RespSocket.request("headers", other)));
         }
     }
 }

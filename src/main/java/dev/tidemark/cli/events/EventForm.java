@@ -5,9 +5,12 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ContentType;
+import dev.tidemark.event.Headers;
 import dev.tidemark.event.id.Problem;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Forms in which an event is printed, without a line end. */
 enum EventForm {
@@ -25,14 +28,18 @@ enum EventForm {
             return event.payload();
         }
     },
-    /** Columns for people: local time of the id with its zone, event id, marks such as {@code late}, headers, payload. */
+    /** Columns for people: local time of the id with its zone, sender, event id, marks such as {@code late}, other headers, payload. */
     pretty {
         @Override
         byte[] print(Event event) {
             JsonFields fields = JsonFields.of(event.json());
             StringBuilder columns = new StringBuilder();
+            Map<String, String> headers = new TreeMap<>(event.headers());
+            // No text of a writer's choice stands before the id.
+            String sender = headers.remove(Headers.SENDER);
             columns.append(fields.has("at") ? TimeArgument.print(event.at()) : "-")
                     .append("  ")
+                    .append(sender == null ? "" : Headers.SENDER + "=" + JsonText.quote(sender) + "  ")
                     .append(event.id())
                     .append("  ");
             event.time()
@@ -44,7 +51,7 @@ enum EventForm {
             if (type != null) {
                 columns.append(type).append("  ");
             }
-            event.headers().forEach((name, value) -> columns.append(name + "=" + JsonText.quote(value) + "  "));
+            headers.forEach((name, value) -> columns.append(name + "=" + JsonText.quote(value) + "  "));
             byte[] data = fields.raw("data");
             byte[] token = data == null ? fields.raw("text") : data;
             // Control characters could drive the terminal. JSON escapes those below U+0020 already.

@@ -23,13 +23,15 @@ import org.jspecify.annotations.Nullable;
  *                     headers {"type":"paid"}; only if there are any
  * </pre>
  *
- * An event that came by {@code XADD}, here or in an adopted stream, has the fields that its writer gave it.
+ * An event that came by {@code XADD}, here or in an adopted stream, has the fields that its writer gave it. But a field {@code headers} that claims a sender is
+ * shown as {@code unverified-headers}, so that only the server puts a sender there.
  */
 public final class EventFields {
     private static final byte[] DATA = ascii("data");
     private static final byte[] TYPE = ascii("type");
     private static final byte[] TIME = ascii("time");
     private static final byte[] HEADERS = ascii("headers");
+    private static final byte[] UNVERIFIED_HEADERS = ascii("unverified-headers");
 
     private EventFields() {}
 
@@ -40,13 +42,13 @@ public final class EventFields {
     /** Names and values of an event's fields, alternating. */
     static List<byte[]> of(Chunk chunk, int i) {
         if (chunk.generation().isAdopted()) {
-            return Fields.fromJson(chunk.payload(i));
+            return withoutSender(Fields.fromJson(chunk.payload(i)));
         }
         byte[] payload = chunk.payload(i);
         String type = ReservedType.shown(chunk.type(i));
         List<byte[]> own = type.equals(ContentType.FIELDS) ? ownOrNull(payload) : null;
         if (own != null) {
-            return own;
+            return withoutSender(own);
         }
         List<byte[]> fields = new ArrayList<>(8);
         fields.add(DATA);
@@ -63,6 +65,16 @@ public final class EventFields {
         if (headers != null) {
             fields.add(HEADERS);
             fields.add(ascii(headers));
+        }
+        return fields;
+    }
+
+    /** Renames a writer's own fields that would pose as headers with a sender. */
+    private static List<byte[]> withoutSender(List<byte[]> fields) {
+        for (int i = 0; i < fields.size(); i += 2) {
+            if (Arrays.equals(fields.get(i), HEADERS) && SenderClaims.areIn(fields.get(i + 1))) {
+                fields.set(i, UNVERIFIED_HEADERS);
+            }
         }
         return fields;
     }
