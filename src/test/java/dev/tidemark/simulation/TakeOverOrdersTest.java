@@ -14,6 +14,8 @@ import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,6 +104,24 @@ class TakeOverOrdersTest {
             s.world.bucket.put(name, late);
             s.run(5_000);
             goOn(s, stream);
+        });
+    }
+
+    @Test
+    void anUploadThatArrivesAfterTheDeletionOfItsStreamIsDeletedByTheNextOwner() throws Exception {
+        ShardScene.play(Plan.Kind.CLUSTER, ShardScene.FOLDERS, s -> {
+            s.archive("s", "secret");
+            s.runUntil(
+                    "a segment is uploaded",
+                    () -> s.objects("s/s/").keySet().stream().anyMatch(name -> name.endsWith(".seg")));
+            Map<String, byte[]> late = new TreeMap<>(s.objects("s/s/"));
+            late.keySet().removeIf(name -> !name.endsWith(".seg"));
+            s.killAndStart();
+            s.delete("s");
+            s.runUntil("the copy is deleted", () -> s.objects("s/s/").isEmpty());
+            s.world.bucket.putAll(late);
+            s.killAndStart();
+            s.runUntil("the late segment is deleted", () -> s.objects("s/s/").isEmpty());
         });
     }
 

@@ -210,6 +210,11 @@ class TierObjects {
                 pruned.merge(stream, StreamObjects.prunedThrough(object.name()), Position::max);
             }
         }
+        for (Map.Entry<StreamObjects, List<Part>> one : List.copyOf(parts.entrySet())) {
+            if (deleteIfBuried(one.getKey(), one.getValue())) {
+                parts.remove(one.getKey());
+            }
+        }
         Map<StreamObjects, Copied> copied = new HashMap<>();
         parts.forEach((stream, all) -> {
             // Choose the segments that make up the stream's copy. A segment below the pruning marker goes at once.
@@ -229,9 +234,29 @@ class TierObjects {
                 .map(StreamObjects::folder)
                 .filter(StreamObjects::isOfQueue)
                 .toList();
-        owner.late().forEach(part -> unusedSegments.add(part, true));
+        for (Part late : owner.late()) {
+            if (!deleteIfBuried(TierSweep.streamOf(late), List.of(late))) {
+                unusedSegments.add(late, true);
+            }
+        }
         owner.outdated().forEach(deletions::soon);
         index.loaded(copied, newest.isEmpty());
+    }
+
+    /**
+     * Deletes segments that have arrived after the removal of their stream, as from an owner that was paused. Returns
+     * false if no tombstone shows such a removal. A member that replaces a deleted one has events after its tombstone.
+     */
+    private boolean deleteIfBuried(StreamObjects stream, List<Part> segments) throws IOException {
+        long newestMs = segments.stream()
+                .mapToLong(part -> part.range().through().ms())
+                .max()
+                .orElseThrow();
+        boolean isBuried = owner.isOfCluster() && !records.has(stream) && Tombstones.has(store, stream, newestMs);
+        if (isBuried) {
+            segments.forEach(part -> deletions.soon(part.object().name()));
+        }
+        return isBuried;
     }
 
     /**

@@ -65,7 +65,11 @@ final class TierRecords {
     }
 
     boolean has(StreamId stream) {
-        return newest.containsKey(StreamObjects.of(stream));
+        return has(StreamObjects.of(stream));
+    }
+
+    boolean has(StreamObjects stream) {
+        return newest.containsKey(stream);
     }
 
     /** The erasures in a stream's newest record. */

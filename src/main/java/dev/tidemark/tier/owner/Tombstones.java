@@ -54,7 +54,11 @@ public final class Tombstones {
     }
 
     static String folderOf(StreamId stream) {
-        return ROOT + StreamObjects.of(stream).folder().substring(StreamObjects.ROOT.length());
+        return folderOf(StreamObjects.of(stream));
+    }
+
+    private static String folderOf(StreamObjects stream) {
+        return ROOT + stream.folder().substring(StreamObjects.ROOT.length());
     }
 
     /**
@@ -63,6 +67,10 @@ public final class Tombstones {
      * @param sinceMs earlier deletions don't count
      */
     static boolean has(ObjectStore store, StreamId stream, long sinceMs) throws IOException {
+        return has(store, StreamObjects.of(stream), sinceMs);
+    }
+
+    static boolean has(ObjectStore store, StreamObjects stream, long sinceMs) throws IOException {
         // A tombstone of an older release has no time in its name, and always counts.
         return store.list(folderOf(stream)).stream()
                 .map(object -> TIMED.matcher(object.name()))
