@@ -121,7 +121,7 @@ class FullHouseIT {
     }
 
     @Test
-    void consumersAndLongPollsAreRefusedAndWaitingTakesShutNobodyOut() throws Exception {
+    void longPollsAreRefusedAndWorkersUseTheKeptConnectionsWithoutShuttingAnybodyOut() throws Exception {
         String group = "/v1/streams/jobs/groups/g";
         List<RawClient> takes = new ArrayList<>();
         try (ServerProcess server = ServerProcess.start(dir, Map.of("TIDEMARK_LIMITS_CONNECTIONS", "100"))) {
@@ -129,15 +129,24 @@ class FullHouseIT {
             appendAndReceive(port, 0);
             assertEquals(201, call(port, "PUT /v1/streams/jobs").status());
             assertEquals(201, call(port, "PUT " + group).status());
+            assertEquals(201, call(port, "PUT " + group + "2").status());
             for (int i = 0; i < 90; i++) {
                 assertEquals("hello", open(port, ROOM + "/subscribe").getString("type"));
             }
-            assertTrue(open(port, group + "/subscribe?consumer=a").getInteger("retry_after_ms") >= 1_000);
+            RawWebSocket worker = new RawWebSocket(port, group + "2/subscribe?consumer=a").open();
+            assertEquals("hello", worker.message().getString("type"));
+            try (RawClient writer = request(port, "POST /v1/streams/jobs/events", "7")) {
+                assertEquals(201, writer.answer().status());
+            }
+            assertTrue(news(worker).encode().contains("\"data\":7"));
             RawClient.Answer poll = call(port, "GET /v1/stream/room?offset=now&live=long-poll");
             assertEquals(503, poll.status());
             assertTrue(poll.text().contains("limits.connections"), poll.text());
 
             String take = "POST " + group + "/take";
+            try (RawClient first = request(port, take, "{\"consumer\":\"b\"}")) {
+                assertEquals(200, first.answer().status());
+            }
             String body = "{\"wait\":\"30s\",\"consumer\":\"worker%d\"}";
             takes.add(request(port, take, body.formatted(0)));
             Waiting.await().until(() -> call(port, "GET " + group).text().contains("worker0"));
@@ -150,6 +159,9 @@ class FullHouseIT {
             RawClient.Answer oldest = takes.get(0).answer();
             assertEquals(503, oldest.status(), oldest.text());
             assertTrue(oldest.text().contains("limits.connections"), oldest.text());
+            // The worker's socket was older still.
+            assertTrue(news(worker).getInteger("retry_after_ms") >= 1_000);
+            worker.close();
             closePages();
         } finally {
             for (RawClient take : takes) {

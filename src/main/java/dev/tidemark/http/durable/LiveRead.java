@@ -7,7 +7,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.http.HttpOptions;
-import dev.tidemark.http.exchange.Accept;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.ProblemJson;
 import dev.tidemark.http.follow.FollowMetrics.Closed;
@@ -118,9 +117,6 @@ abstract class LiveRead implements Subscriber {
     private void endWithoutPlace(String why, long retryMs) {
         if (subscription != null) {
             endAndDisconnect();
-        } else if (Accept.of(exchange.request.getHeader("accept")) == Accept.EVENT_STREAM) {
-            // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
-            exchange.peer.abort();
         } else {
             exchange.refuseAndClose(
                     ProblemJson.of(new Problem(Problem.Kind.UNAVAILABLE, why).with("retry_after_ms", retryMs)));

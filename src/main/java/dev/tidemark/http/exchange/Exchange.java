@@ -150,16 +150,22 @@ public final class Exchange {
      * @param end gets the reason and a wait in milliseconds, if the follower is refused now or loses its place later
      */
     public boolean takesPlace(BiConsumer<String, Long> end) {
+        if (findsPlace(end)) {
+            return true;
+        }
+        FollowerPlaces places = edge.connections.places;
+        edge.connections.refusals.followerRefused(places.refusal());
+        end.accept(places.refusal(), places.retryMsWhenFull());
+        return false;
+    }
+
+    /** Like {@link #takesPlace}, but refuses nobody. {@code end} is called only if the place is lost later. */
+    public boolean findsPlace(BiConsumer<String, Long> end) {
         // The place outlives an upgrade, so it must not refer to this exchange.
         FollowerPlaces places = edge.connections.places;
         Context own = context;
         Handler<Void> refuse = v -> end.accept(places.refusal(), places.retryMsWhenFull());
-        if (!peer.channel.isOpen() || peer.place(places).take(client(), () -> own.runOnContext(refuse))) {
-            return true;
-        }
-        edge.connections.refusals.followerRefused(places.refusal());
-        refuse.handle(null);
-        return false;
+        return !peer.channel.isOpen() || peer.place(places).take(client(), () -> own.runOnContext(refuse));
     }
 
     boolean countsBytes() {
@@ -502,6 +508,10 @@ public final class Exchange {
         }
         if (failure != null) {
             logFailure(failure);
+        }
+        if (EventStreamRetry.applies(this, problem)) {
+            EventStreamRetry.respond(this, problem);
+            return;
         }
         problem.writeHeaders(response.headers());
         Runnable respond = () -> respondWith(problem.status(), PROBLEM, problem.body());

@@ -99,16 +99,25 @@ public final class ConsumerRoutes {
                 ConsumerSession session = new ConsumerSession(
                         output, backend.groups(), calls, clock, terms, () -> limits.unsubscribe(client));
                 sessions.add(session);
+                Context own = Vertx.currentContext();
+                Runnable makeRoom = () -> own.runOnContext(
+                        there -> session.end(follow.places.refusal(), follow.places.retryMsWhenFull()));
                 socket.closeHandler(v -> {
                     sessions.remove(session);
+                    follow.places.removeWaiter(makeRoom);
                     session.finish();
                 });
                 output.listen(new ClientMessages(output, session));
                 if (stopping) {
                     session.end(STOPPING, follow.places.retryMsAtStop());
-                } else if (exchange.takesPlace(session::end)) {
-                    session.start();
+                    return;
                 }
+                // Pages must not shut workers out. So a worker may use one of the kept connections, as a waiting take
+                // does.
+                if (!exchange.findsPlace(session::end)) {
+                    follow.places.addWaiter(makeRoom);
+                }
+                session.start();
             } catch (RuntimeException e) {
                 output.fail(ProblemJson.of(e), null);
             }

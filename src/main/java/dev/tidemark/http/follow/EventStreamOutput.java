@@ -15,8 +15,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's event stream (Server-Sent Events). The response's head goes out with the first message. So a problem before that becomes a response with a
- * status of its own, and a browser doesn't retry for ever.
+ * A follower's event stream (Server-Sent Events). The response's head goes out with the first message. So a lasting problem before that becomes a response
+ * with a status of its own, and a browser doesn't retry for ever.
  */
 final class EventStreamOutput implements ConnectionOutput {
     private final Exchange exchange;
@@ -103,13 +103,10 @@ final class EventStreamOutput implements ConnectionOutput {
         end();
     }
 
-    /** Reports the problem inside an event stream, because a browser never reconnects after a status other than 200. */
     @Override
     public void failForNow(ProblemJson problem) {
         exchange.peer.closeSoon();
-        if (begin()) {
-            fail(problem, null);
-        }
+        fail(problem, null);
     }
 
     @Override

@@ -219,9 +219,8 @@ final class ForwardedRequest {
             return;
         }
         releaseBody();
-        if (follows(exchange) || (follows && exchange.request.headers().contains(DurableHeaders.LAST_EVENT_ID))) {
-            // A browser reconnects after a broken connection, but gives up an event stream after a refusal.
-            cut();
+        if (follows) {
+            exchange.refuseAndClose(ProblemJson.of(problem));
         } else {
             exchange.refuse(problem);
         }
