@@ -214,9 +214,14 @@ public final class NodeStreams implements Ingest, Reads, FoldRequests {
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
         waits.incrementAndGet();
-        return anywhere.await(name, after, waitMs).andThen(ended -> waits.decrementAndGet());
+        return anywhere.await(name, after, waitMs, follower).andThen(ended -> waits.decrementAndGet());
+    }
+
+    @Override
+    public void release(StreamName name, long follower) {
+        anywhere.release(name, follower);
     }
 
     /**

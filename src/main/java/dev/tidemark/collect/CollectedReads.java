@@ -129,8 +129,13 @@ public record CollectedReads(Reads reads, EventLoop.Current loops) implements Re
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return reads.await(name, after, waitMs);
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
+        return reads.await(name, after, waitMs, follower);
+    }
+
+    @Override
+    public void release(StreamName name, long follower) {
+        reads.release(name, follower);
     }
 
     @Override

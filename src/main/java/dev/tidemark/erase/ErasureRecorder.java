@@ -253,14 +253,20 @@ public final class ErasureRecorder implements EraseCalls {
                 .compose(passed -> awaitCheckpoint(stream, copy, checks - 1));
     }
 
+    /** Records an erasure, once the live followers have the events that it hides. */
     private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
         String trouble = ports.clock().trouble();
         if (!trouble.isEmpty()) {
             throw Problem.clock(Problem.Stored.NO, trouble);
         }
-        return writes.revise(stream, change).andThen(ended -> {
-            stream.erasing.countOne();
-            sweeper.track(stream.record());
-        });
+        return ports.reads()
+                .followers
+                .await(stream)
+                .compose(delivered -> writes.revise(stream, change))
+                .andThen(ended -> {
+                    stream.erasing.countOne();
+                    stream.wakeFollowers();
+                    sweeper.track(stream.record());
+                });
     }
 }

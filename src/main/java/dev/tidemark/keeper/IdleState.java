@@ -149,6 +149,9 @@ public final class IdleState {
     /** The newest event when the stream became idle. */
     public volatile Position last = Position.ZERO;
 
+    /** See {@link KeeperStream#wholeThrough}. */
+    volatile @Nullable Position wholeThrough;
+
     /**
      * The newest events of an idle stream, if a reader has fetched them lately; otherwise empty. {@link IdleTails}
      * writes.

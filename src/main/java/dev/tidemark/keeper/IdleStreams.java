@@ -109,6 +109,7 @@ public final class IdleStreams {
             begin(found);
         }
         directory.idle = idle;
+        directory.keepers.onDisconnect(idle::wakeFollowers);
         return idle;
     }
 
@@ -144,6 +145,16 @@ public final class IdleStreams {
     /** From now on, reports each young stream that is created, wakes or becomes idle. The calls come on any thread. */
     public void watch(Consumer<KeeperStream> watcher) {
         watchers.add(watcher);
+    }
+
+    /** Wakes the followers of idle streams, which have no keeper that would report a lost connection to them. */
+    private void wakeFollowers() {
+        for (Handle handle : handles.values()) {
+            KeeperStream held = handle.get();
+            if (held != null && held.wholeThrough() != null) {
+                held.wakeFollowers();
+            }
+        }
     }
 
     private void notifyWatchers(KeeperStream stream) {
@@ -183,6 +194,7 @@ public final class IdleStreams {
     private KeeperStream idle(YoungStreams.Young stored) {
         KeeperStream stream = directory.stream(directory.catalog.entryFor(stored.record()), false);
         stream.idleState = new IdleState(this);
+        directory.keepers.assign(stream);
         becomeIdle(stream, stored);
         return stream;
     }
@@ -193,14 +205,21 @@ public final class IdleStreams {
         // Null if damage has destroyed the finish. The stream then accepts appends again, as it would after a start.
         stream.life.setFinish(finish);
         idleState.last = stored.last();
-        // A stream is whole if no loss is suspected, so that reads can trust the archive without opening it. Two things
-        // raise a suspicion. The stream's row may say that later events may be lost (isDoubted). Or Redis may have lost
-        // events of any stream before the time lostBelowMs. The second doesn't matter if the stream is finished, or has
-        // an event from after that time.
-        boolean isWhole =
-                !stored.isDoubted() && (finish != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
+        boolean isAdopted = stream.id().generation().isAdopted();
+        boolean isWhole = !isAdopted && isWhole(stored);
+        idleState.wholeThrough = isWhole ? stored.last() : null;
         State idle = isWhole ? State.IDLE_WHOLE : State.IDLE;
-        idleState.change(now -> stream.id().generation().isAdopted() ? State.IDLE_ADOPTED : idle);
+        idleState.change(now -> isAdopted ? State.IDLE_ADOPTED : idle);
+    }
+
+    /**
+     * True if no loss is suspected, so that reads can trust the archive without opening the stream. Two things raise a
+     * suspicion. The stream's row may say that later events may be lost. Or Redis may have lost events of any stream
+     * before some time. The second doesn't matter if the stream is finished, or has an event from after that time.
+     */
+    private boolean isWhole(YoungStreams.Young stored) {
+        return !stored.isDoubted()
+                && (stored.finish() != null || stored.last().ms() >= ids.lostBelowMs(stored.record()));
     }
 
     boolean isBeingCreated(String name) {
@@ -331,6 +350,8 @@ public final class IdleStreams {
      */
     public void foundAwake(StreamName name, boolean isRegistered) {
         KeeperStream stream = Objects.requireNonNull(find(name));
+        // Redis may have newer events than the archive.
+        stream.idleState().wholeThrough = null;
         State found = State.AWAKE;
         if (stream.idleState().state().lacksKeys()) {
             // After a crash of the machine, the data directory may lack acknowledgements (isExact() is false). Only the
@@ -539,6 +560,10 @@ public final class IdleStreams {
                     || idleState.wasChanged
                     || stored == null
                     || !stored.record().id().equals(stream.id())) {
+                return false;
+            }
+            // Reads would need Redis to find the end of such a stream, so it stays open for its parked followers.
+            if (stream.hasWatchers() && !isWhole(stored)) {
                 return false;
             }
             becomeIdle(stream, stored);

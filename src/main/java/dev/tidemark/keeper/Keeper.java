@@ -111,6 +111,9 @@ public final class Keeper {
 
     // ---- connection ----
 
+    /** Runs when the connection to Redis is lost. Set before the keeper starts. */
+    Runnable onDisconnect = () -> {};
+
     /** Tries once to connect to Redis, and completes with the outcome. After a failure, later ticks retry. */
     Future<Void> connect() {
         return loop.connect(this::disconnected)
@@ -123,6 +126,7 @@ public final class Keeper {
             stripe.disconnected();
             tickFor(stripe);
         }
+        onDisconnect.run();
     }
 
     // ---- stripes ----

@@ -61,6 +61,8 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     /** Empty before the start. */
     private volatile List<KeeperVerticle> keepers = List.of();
 
+    private volatile Runnable onDisconnect = () -> {};
+
     /** @param count number of keepers, each with an event loop and a connection of its own */
     public KeeperGroup(
             Vertx vertx,
@@ -90,6 +92,7 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
                 .limit(count)
                 .map(keeper -> {
                     keeper.loop.durability = durability;
+                    keeper.onDisconnect = () -> onDisconnect.run();
                     return new KeeperVerticle(keeper);
                 })
                 .toList();
@@ -253,6 +256,18 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
             change.accept(keeper.stripe((KeeperStream) stream, stripe).memory);
             return Future.succeededFuture();
         });
+    }
+
+    @Override
+    public void assign(KeeperStream stream) {
+        if (!keepers.isEmpty()) {
+            stream.published(0).loop = owner(stream, 0).keeper.loop;
+        }
+    }
+
+    @Override
+    public void onDisconnect(Runnable listener) {
+        onDisconnect = listener;
     }
 
     @Override

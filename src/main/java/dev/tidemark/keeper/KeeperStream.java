@@ -16,6 +16,7 @@ import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Losses;
 import dev.tidemark.stream.StripeSnapshot;
@@ -126,6 +127,8 @@ public final class KeeperStream implements LiveStream {
 
     /** Callbacks for new events, from {@link #watch}. Unlike followers, they let the stream become idle. */
     private final CopyOnWriteArrayList<Runnable> watchers = new CopyOnWriteArrayList<>();
+
+    private final FollowerClaims claims = new FollowerClaims();
 
     /**
      * Earliest millisecond of this stream's ids. A deleted stream of the same name may have had ids ahead of the clock,
@@ -408,6 +411,16 @@ public final class KeeperStream implements LiveStream {
         return !followers.isEmpty();
     }
 
+    /** True if a parked follower waits for the stream's next event. */
+    boolean hasWatchers() {
+        return !watchers.isEmpty();
+    }
+
+    @Override
+    public FollowerClaims claims() {
+        return claims;
+    }
+
     // ---- losses in the record ----
 
     @Override
@@ -440,6 +453,17 @@ public final class KeeperStream implements LiveStream {
     @Override
     public boolean isIdleAndWhole() {
         return idleState.state() == IdleState.State.IDLE_WHOLE;
+    }
+
+    @Override
+    public @Nullable Position wholeThrough() {
+        return idleState.wholeThrough;
+    }
+
+    @Override
+    public boolean lacksConnection() {
+        KeeperLoop loop = stripes.get(0).loop;
+        return loop != null && !loop.trouble().isEmpty();
     }
 
     @Override
@@ -515,6 +539,9 @@ public final class KeeperStream implements LiveStream {
     public void publish(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
         stripes.get(stripe).snapshot = snapshot;
+        if (snapshot.isOpen() && idleState.wholeThrough != null) {
+            idleState.wholeThrough = null;
+        }
         CollectionHooks collections = collectionHooks.get();
         // Collections that copy this stream need to know only if it has opened, or its tail or frontier has moved.
         if (collections != null && snapshot.isOpen() && !endsAlike(before, snapshot)) {
@@ -528,6 +555,7 @@ public final class KeeperStream implements LiveStream {
      * Wakes the followers and watchers, because there are new events, or because the live log became reachable or
      * unreachable.
      */
+    @Override
     public void wakeFollowers() {
         for (Runnable follower : followers) {
             follower.run();

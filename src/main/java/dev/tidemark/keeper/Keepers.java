@@ -38,4 +38,10 @@ public interface Keepers {
 
     /** Closes the stripes of a deleted stream; appends in progress fail. */
     Future<Void> close(KeeperStream stream);
+
+    /** Links an idle stream to the keeper that would open it, so that readers know that keeper's state. No I/O. */
+    default void assign(KeeperStream stream) {}
+
+    /** Sets the listener that runs on a keeper's event loop when its connection to Redis is lost. */
+    default void onDisconnect(Runnable listener) {}
 }

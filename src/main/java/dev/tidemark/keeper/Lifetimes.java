@@ -259,7 +259,9 @@ public final class Lifetimes {
 
     /**
      * Deletes a stream if it has really expired. The check holds the lock of the stream's name, and runs while no
-     * append is in progress. So neither a setting nor the last event can change meanwhile.
+     * append is in progress. So neither a setting nor the last event can change meanwhile. A stream whose followers are
+     * just fetching its last events expires a moment later. That can't be awaited here, because their reads wait for
+     * this check.
      */
     private Future<Void> expire(KeeperStream stream) {
         // The opening finds the stream's true end. An adopted stream expires only if its key is still missing.
@@ -268,7 +270,9 @@ public final class Lifetimes {
                         stream.adoption() == null ? Future.succeededFuture(true) : sources.isStillGone(stream))
                 .compose(may -> streams.nameLocks.run(
                         stream.name(),
-                        () -> stream.life.gate.runIfNoAppend(() -> may && isOver(stream, expiresMs(stream))
+                        () -> stream.life.gate.runIfNoAppend(() -> may
+                                        && isOver(stream, expiresMs(stream))
+                                        && !stream.claims().isAnyBehind(clock.monotonicNs())
                                 ? removeIfCopied(stream)
                                 : Future.succeededFuture())));
     }

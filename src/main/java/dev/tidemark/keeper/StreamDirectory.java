@@ -23,6 +23,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.KeyedSerializer;
 import dev.tidemark.stream.Collected;
 import dev.tidemark.stream.Expiry;
+import dev.tidemark.stream.FollowerWait;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
 import io.vertx.core.Future;
@@ -105,6 +106,9 @@ public final class StreamDirectory implements Streams {
     volatile BooleanSupplier mayBeTakenOver = () -> false;
     /** Null until the shard has a collection. */
     volatile @Nullable CollectionHooks collectionHooks;
+
+    /** Null until the shard has its reads. */
+    private volatile @Nullable FollowerWait followers;
 
     /** The watcher of {@link #watchYoung}. {@link IdleStreams#scheduleWakeUps} calls it. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};
@@ -190,6 +194,11 @@ public final class StreamDirectory implements Streams {
         KeeperStream stream = new KeeperStream(entry, isNew, keepers::open, lossStore, onChange, onStored);
         stream.collectionHooks = () -> collectionHooks;
         return stream;
+    }
+
+    /** Lets deletions wait for live followers from now on. */
+    public void awaitBeforeDeletions(FollowerWait wait) {
+        followers = wait;
     }
 
     // ---- collections
@@ -732,16 +741,26 @@ public final class StreamDirectory implements Streams {
         return catalog.revise(head.entry, change).andThen(ended -> listed.end(head.name()));
     }
 
-    /** Deletes a stream, after collections have copied its events. The caller holds the lock of its name. */
+    /**
+     * Deletes a stream, after collections have copied its events and live followers have got them. The caller holds the
+     * lock of its name.
+     */
     Future<String> remove(KeeperStream stream) {
         CollectionHooks collections = collectionHooks;
-        return collections == null || !collections.isSource(stream)
+        FollowerWait live = followers;
+        List<Supplier<Future<?>>> waits = new ArrayList<>();
+        if (collections != null && collections.isSource(stream)) {
+            waits.add(() -> collections.beforeDeletion(stream));
+        }
+        if (live != null && live.mayExist(stream)) {
+            waits.add(() -> live.await(stream));
+        }
+        return waits.isEmpty()
                 ? remove(stream, sources::stopAdopting)
                 : stream.life.gate.afterAppends(
                         callers,
-                        () -> collections
-                                .beforeDeletion(stream)
-                                .compose(copied -> remove(stream, sources::stopAdopting)));
+                        () -> Future.all(waits.stream().map(Supplier::get).toList())
+                                .compose(over -> remove(stream, sources::stopAdopting)));
     }
 
     /**

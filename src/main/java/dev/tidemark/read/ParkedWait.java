@@ -4,6 +4,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -31,6 +32,9 @@ final class ParkedWait {
     private final @Nullable Cursor after;
 
     private final EventLoop loop;
+    /** See {@link LiveStream#erasures}; the value at the start of the wait. */
+    private final long erasures;
+
     private final Promise<Quiet> result = Promise.promise();
     /**
      * True while a call of {@link #check} is queued on the event loop, so that many notifications cause only one check.
@@ -43,30 +47,36 @@ final class ParkedWait {
         this.stream = stream;
         this.after = after;
         this.loop = loop;
+        erasures = stream.erasures();
     }
 
     /** Waits until the subscription must run, but at most {@code waitMs}. With 0, only checks the present state. */
-    Future<Quiet> run(long waitMs) {
+    Future<Quiet> run(long waitMs, long follower) {
         if (waitMs == 0) {
             // Finding an unknown end would take I/O, for which there is no time.
             return Future.succeededFuture(knowsEnd() ? compareWithEnd() : Quiet.NO);
         }
+        FollowerClaims.Claim claim = reads.followers.claim(stream, follower, waitMs);
         // Register before comparing: then each new event is either seen by the comparison or reported to the watcher.
-        Runnable unwatch = stream.watch(this::advanced);
+        Runnable unwatch = stream.watch(() -> advanced(claim));
         // When the time is up, compare once more. The result is the seam if nothing has happened.
         Runnable cancel = loop.schedule(waitMs, () -> result.tryComplete(compareWithEnd()));
         if (knowsEnd()) {
-            check();
+            check(claim);
         } else {
             // Opening reads the stream's end from archive and Redis. If that fails, let the subscription run, which
             // reports the error to its client.
             stream.open()
-                    .onComplete(
-                            opened -> loop.post(opened.succeeded() ? this::check : () -> result.tryComplete(Quiet.NO)));
+                    .onComplete(opened ->
+                            loop.post(opened.succeeded() ? () -> check(claim) : () -> result.tryComplete(Quiet.NO)));
         }
         return result.future().andThen(ended -> {
             unwatch.run();
             cancel.run();
+            reads.followers.responded(claim);
+            if (ended.result().seam() == null) {
+                claim.fallBehind();
+            }
         });
     }
 
@@ -79,18 +89,27 @@ final class ParkedWait {
     }
 
     /** Called by the stream's keeper, on the keeper's thread, when the stream has new events or another change. */
-    private void advanced() {
+    private void advanced(FollowerClaims.Claim claim) {
         if (!hasAdvanced.getAndSet(true)) {
-            loop.post(this::check);
+            loop.post(() -> check(claim));
         }
     }
 
-    /** Ends the wait early if the subscription must run. Otherwise the wait goes on. */
-    private void check() {
+    /** Ends the wait early if the subscription must run, or events were erased. Otherwise the wait goes on. */
+    private void check(FollowerClaims.Claim claim) {
         // Clear the flag before comparing, so that a change during the comparison queues another check.
         hasAdvanced.set(false);
-        if (!result.future().isComplete() && compareWithEnd().seam() == null) {
-            result.complete(Quiet.NO);
+        if (result.future().isComplete()) {
+            return;
+        }
+        long round = claim.round();
+        Quiet now = compareWithEnd();
+        if (now.seam() != null) {
+            claim.reach(round);
+        }
+        // Heartbeats must show an erasure, so the caller gets the new seam at once.
+        if (now.seam() == null || stream.erasures() != erasures) {
+            result.complete(now);
         }
     }
 

@@ -7,14 +7,18 @@ import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Lease;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.TimingWheel;
+import dev.tidemark.stream.FollowerClaims;
+import io.vertx.core.Future;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the parked subscriptions of one event loop. A parked subscription is only a cursor that waits for the next
@@ -31,12 +35,15 @@ public final class Parking {
 
     private record ParkedAt(StreamName name, Cursor cursor) {}
 
-    final Reads reads;
+    private final Reads reads;
     final long idleNs;
     final TimingWheel wheel;
     final EventLoop loop;
     private final ClientMemory memory;
     private final IntConsumer subscribers;
+    /** Stands for all parked subscriptions of this loop in the streams' claims. */
+    private final long follower = FollowerClaims.newFollower();
+
     /** Number of parked subscriptions on shared connections. */
     private int shared;
 
@@ -85,6 +92,11 @@ public final class Parking {
         }
     }
 
+    /** Asks, without a wait, if a stream ends at a cursor and allows parking. A null cursor asks where it ends. */
+    Future<Quiet> check(StreamName name, @Nullable Cursor cursor) {
+        return reads.await(name, cursor, 0, FollowerClaims.NOBODY).otherwise(Quiet.NO);
+    }
+
     /**
      * Reports each poll's result to a subscription, until the stream may have something after the cursor. Run the
      * result to cancel the wait.
@@ -107,18 +119,35 @@ public final class Parking {
         }
         Lease call = memory.lease(MemoryUse.SUBSCRIPTIONS);
         call.hold(CALL_BYTES);
-        reads.await(parkedAt.name, parkedAt.cursor, POLL_MS).otherwise(Quiet.NO).onSuccess(quiet -> {
-            call.release();
-            // No seam means that the stream may have something after the cursor, or that the call failed.
-            if (quiet.seam() == null) {
-                waiting.remove(parkedAt);
-                List.copyOf(all).forEach(ParkingSubscription::wake);
-            } else {
-                for (ParkingSubscription one : all) {
-                    one.stillAt(quiet.seam());
-                }
-                poll(parkedAt);
+        reads.await(parkedAt.name, parkedAt.cursor, POLL_MS, follower)
+                .otherwise(Quiet.NO)
+                .onSuccess(quiet -> {
+                    call.release();
+                    // No seam means that the stream may have something after the cursor, or that the call failed.
+                    if (quiet.seam() == null) {
+                        waiting.remove(parkedAt);
+                        wake(parkedAt.name, List.copyOf(all));
+                    } else {
+                        for (ParkingSubscription one : all) {
+                            one.stillAt(quiet.seam());
+                        }
+                        if (all.isEmpty()) {
+                            reads.release(parkedAt.name, follower);
+                        }
+                        poll(parkedAt);
+                    }
+                });
+    }
+
+    /** Wakes subscriptions, and gives up the claim once each has its events or a claim of its own. */
+    private void wake(StreamName name, List<ParkingSubscription> all) {
+        AtomicInteger waking = new AtomicInteger(all.size() + 1);
+        Runnable over = () -> {
+            if (waking.decrementAndGet() == 0) {
+                reads.release(name, follower);
             }
-        });
+        };
+        all.forEach(one -> one.wake(over));
+        over.run();
     }
 }

@@ -54,10 +54,15 @@ public interface Reads {
      *
      * @param after the cursor; null to ask only where the stream ends, without a wait
      * @param waitMs longest wait; 0 for none
+     * @param follower the caller's id in the stream's {@link dev.tidemark.stream.FollowerClaims}. After a wait, a
+     *     deletion or an erasure waits for the caller's next wait or its {@link #release}
      */
-    default Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+    default Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
         return Future.succeededFuture(Quiet.NO);
     }
+
+    /** Gives up the claim that {@link #await} has made. A failure is ignored, because a claim lapses by itself. */
+    default void release(StreamName name, long follower) {}
 
     /**
      * Starts a range read. No events are read before {@link Scan#next}. Fails if the range is invalid, or if the events

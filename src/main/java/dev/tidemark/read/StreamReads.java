@@ -81,6 +81,7 @@ public final class StreamReads implements Reads, Audits.Port {
     private static final int AUDIT_PAGES = 40;
 
     public final ReadMetrics metrics = new ReadMetrics();
+    public final LiveFollowers followers;
     private final Ports ports;
     private final ReadLimits limits;
     private final ClientMemory memory;
@@ -141,6 +142,7 @@ public final class StreamReads implements Reads, Audits.Port {
         seams = new SeamRead(ports.folds(), ports.clock());
         liveTail = new LiveTail(ports.folds(), ports.loops());
         feeds = new StreamFeeds(ports.clock(), limits);
+        followers = new LiveFollowers(ports.loops(), ports.clock());
     }
 
     @Override
@@ -308,12 +310,20 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
         return readWithoutUse(
                 name,
                 source -> new ParkedWait(
                                 this, source.stream(), after, ports.loops().loop())
-                        .run(waitMs));
+                        .run(waitMs, follower));
+    }
+
+    @Override
+    public void release(StreamName name, long follower) {
+        LiveStream stream = ports.streams().find(name);
+        if (stream != null) {
+            stream.claims().release(follower);
+        }
     }
 
     /**
@@ -428,7 +438,7 @@ public final class StreamReads implements Reads, Audits.Port {
     }
 
     private static Future<StreamSource> openForAudit(StreamSource source) {
-        return source.open()
+        return source.openLiveLog()
                 .compose(opened -> opened
                         ? source.onWorker(() -> {
                             source.archive().open();
@@ -465,19 +475,19 @@ public final class StreamReads implements Reads, Audits.Port {
     public Subscription subscribe(StreamName name, SubscribeRequest request, Subscriber subscriber) {
         EventLoop loop = ports.loops().loop();
         Future<@Nullable LiveStream> found = ports.streams().use(name);
-        Supplier<Subscription> begin = () -> subscribe(source(name, found.result()), request, subscriber, loop);
+        Function<Subscriber, Subscription> begin = to -> subscribe(source(name, found.result()), request, to, loop);
         // Usually the stream is found at once. Otherwise the caller gets a placeholder, which starts the real
         // subscription when the look-up has ended.
         if (found.succeeded()) {
             try {
-                return begin.get();
+                return begin.apply(subscriber);
             } catch (Problem noStream) {
                 // The subscriber must not be called before this method has returned. So the placeholder below tries
                 // again in a later task, and reports the problem then.
             }
         }
-        PendingSubscription pending = new PendingSubscription();
-        found.onComplete(decided -> loop.post(() -> pending.begin(subscriber, begin)));
+        PendingSubscription pending = new PendingSubscription(subscriber);
+        found.onComplete(decided -> loop.post(() -> pending.begin(begin)));
         return pending;
     }
 

@@ -49,8 +49,8 @@ public interface Subscriber {
     void closed(Problem problem, Cursor cursor);
 
     /**
-     * Like {@link #closed}, for the case that no node can serve the stream for now. The client should reconnect, even
-     * if it got no hello.
+     * Like {@link #closed}, for the case that the stream's owner takes no calls from other nodes. Only a new request of
+     * the client can reach that owner.
      */
     default void interrupted(Problem problem, Cursor cursor) {
         closed(problem, cursor);

@@ -19,6 +19,26 @@
  * {@code Parking} park quiet subscriptions, and put many on one connection. {@code audit.AuditRead} and {@code
  * audit.StreamVerification} are the checks.
  *
+ * <p><b>Subscriptions.</b> There are two <i>engines</i>, which decide if a follower has caught up, and what happens to a
+ * slow one. The <i>wrappers</i> around them extend {@code SubscriptionWrapper}, which drops repeated reports.
+ *
+ * <pre>
+ * session of a WebSocket or an event stream
+ *   ParkingSubscription            except with slow=skip or close on a connection of its own
+ *     FilteredSubscription         with a filter
+ *       CollectedSubscription
+ *         PendingSubscription      on a server, while the stream is looked up
+ *           StreamSubscription     the engine of a server, and of one member of a spread stream
+ *         RelayedSubscription      the engine of a cluster
+ * </pre>
+ *
+ * <p>{@code SubscriptionContractTest} holds all combinations to one set of rules. They differ in two ways. A relayed
+ * subscription notices the return of Redis only at its next try. And a subscription that wakes reads at its own pace,
+ * so the rules for a slow one apply only once it has caught up again.
+ *
+ * <p><b>A deletion or an erasure waits for live followers</b>, in {@code LiveFollowers}. Nothing is read after the
+ * removal, and no copy of the last events has to be kept.
+ *
  * <p><b>Invariants.</b> A read has no hole and no repeat, even while folds and trims go on: W is read again after each
  * page of the live log. A missing event is reported as a gap, and an unreachable source makes the result incomplete.
  * Neither ever looks like an empty range. A range is fixed when its read begins. Ranges, tails and subscriptions apply

@@ -72,6 +72,11 @@ final class CatchUpRead {
         return isLate;
     }
 
+    /** True if the relay had got its first response when the last read began. */
+    boolean beganAfterRelay() {
+        return seen != null && seen.call() > 0;
+    }
+
     Position earliest() {
         return feed.seam().earliest();
     }

@@ -9,6 +9,7 @@ import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FollowerClaims;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -110,7 +111,7 @@ final class Relay {
     /** Begins at the start of a subscription to the latest events. */
     void beginAt(ShardReads.Start start) {
         if (!ended) {
-            Feed opened = relays.upstream.open(start, start.cursor(), key.view);
+            Feed opened = relays.upstream.open(start, start.cursor(), key.view, FollowerClaims.newFollower());
             Ring ring = new Ring(cursorRules, start.cursor(), relays.bytes);
             feed = opened;
             news = new RelayState(ring, ring.head(), start.seam(), 0, true);
@@ -171,6 +172,7 @@ final class Relay {
         } else {
             problem = callable ? why : Relays.movedAway();
             relays.forget(this);
+            // The ring stays until the last subscriber has left, because subscribers get its events before the problem.
             end();
             notifyBranches();
         }
@@ -202,7 +204,13 @@ final class Relay {
 
     /** Ends the relay, because its last subscriber has left. Any thread. */
     void close() {
-        loop.post(this::end);
+        loop.post(() -> {
+            end();
+            RelayState last = news;
+            if (last != null) {
+                last.ring.trim(Long.MAX_VALUE, 0);
+            }
+        });
     }
 
     private void end() {
@@ -210,10 +218,8 @@ final class Relay {
             return;
         }
         ended = true;
-        RelayState last = news;
-        if (feed != null && last != null) {
+        if (feed != null) {
             feed.close();
-            last.ring.trim(Long.MAX_VALUE, 0);
         }
     }
 }

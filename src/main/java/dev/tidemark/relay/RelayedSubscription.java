@@ -15,6 +15,7 @@ import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.AsyncResult;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -129,13 +130,11 @@ final class RelayedSubscription implements Subscription {
             guarded(() -> greet(found.result()));
             return;
         }
-        Problem problem = ReadProblems.ofSubscription(found.cause());
-        boolean callable = relays.owners.takesCalls(name);
-        if (!callable || (problem.kind().retryable() && !relays.owners.isServed(name))) {
-            close();
-            subscriber.interrupted(callable ? problem : Relays.movedAway(), at);
+        if (relays.owners.takesCalls(name)) {
+            end(ReadProblems.ofSubscription(found.cause()));
         } else {
-            end(problem);
+            close();
+            subscriber.interrupted(Relays.movedAway(), at);
         }
     }
 
@@ -168,6 +167,7 @@ final class RelayedSubscription implements Subscription {
         Relay relay = of.branch.relay;
         Problem problem = relay.problem() == null && catchUp != null ? catchUp.problem() : relay.problem();
         if (problem != null) {
+            drainRing(of);
             end(problem);
             return;
         }
@@ -191,6 +191,15 @@ final class RelayedSubscription implements Subscription {
             fromEarliest = false;
             endOwnRead();
             readRing(of, news, mark);
+        }
+    }
+
+    /** Delivers to a live subscriber the events that the relay had read before its end. */
+    private void drainRing(Begun of) {
+        Relay.RelayState last = of.branch.relay.news();
+        Ring.Mark from = last == null || mark != null ? mark : last.ring().markOf(at);
+        if (state == State.FOLLOWING && last != null && from != null && !skipping) {
+            var unused = deliverRing(of, last, from);
         }
     }
 
@@ -220,7 +229,7 @@ final class RelayedSubscription implements Subscription {
 
     private void readAlone(Begun of) {
         if (catchUp == null) {
-            Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view());
+            Feed feed = relays.upstream.open(of.start, fromEarliest ? null : at, request.view(), FollowerClaims.NOBODY);
             catchUp = new CatchUpRead(relays, of.branch, feed, this::run);
         }
         CatchUpRead read = catchUp;
@@ -238,7 +247,8 @@ final class RelayedSubscription implements Subscription {
         }
         fromEarliest &= page.cursor().equals(at);
         deliver(Parcel.of(of.branch.relay.cursorRules, at, page, read.earliest()));
-        if (page.bounded()) {
+        // Until the relay has its claim, nothing would keep the next events for a live subscriber.
+        if (page.bounded() && read.beganAfterRelay()) {
             caughtUp();
         }
         runAgain = true;
@@ -252,8 +262,7 @@ final class RelayedSubscription implements Subscription {
     }
 
     private void readRing(Begun of, Relay.RelayState news, Ring.Mark from) {
-        long end = news.head().end();
-        if (state == State.FOLLOWING && from.number() < end) {
+        if (state == State.FOLLOWING && from.number() < news.head().end()) {
             boolean tooFar =
                     news.head().events() - from.events() > relays.limits.lagEventsMax() && !subscriber.writable();
             if (skipping || tooFar || from.number() < news.ring().first()) {
@@ -261,23 +270,32 @@ final class RelayedSubscription implements Subscription {
                 return;
             }
         }
+        if (deliverRing(of, news, from)
+                && state == State.CATCHING_UP
+                && hasAllSinceStart(of, news)
+                && acceptsEvents()) {
+            caughtUp();
+        }
+    }
+
+    /** Delivers the ring's parcels while the subscriber accepts them. Returns true if it has got them all. */
+    private boolean deliverRing(Begun of, Relay.RelayState news, Ring.Mark from) {
         CursorRules cursorRules = of.branch.relay.cursorRules;
+        long end = news.head().end();
         long next = from.number();
         while (next < end && acceptsEvents()) {
             Ring.Batch batch = of.branch.batch(news, next);
             if (batch == null) {
                 mark = state == State.FOLLOWING ? mark : null;
                 runAgain = true;
-                return;
+                return false;
             }
             mark = batch.next();
             next = batch.next().number();
             inStep = inStep || cursorRules.covers(batch.parcel().before(), at);
             deliver(inStep ? batch.parcel() : batch.parcel().forReaderAt(cursorRules, at));
         }
-        if (state == State.CATCHING_UP && next >= end && hasAllSinceStart(of, news) && acceptsEvents()) {
-            caughtUp();
-        }
+        return next >= end;
     }
 
     /**
@@ -293,8 +311,8 @@ final class RelayedSubscription implements Subscription {
         }
         // The seam of a stream that isn't open counts no events, and shows only the archived ones.
         boolean known = (then.appended() > 0 || then.tail().equals(Position.ZERO)) && of.branch.relay.isReachable();
-        boolean counted = live && news.call() > 0 && news.seam().appended() >= then.appended();
-        return known && (counted || !last.isAfter(at.position()));
+        boolean counted = live && news.seam().appended() >= then.appended();
+        return known && news.call() > 0 && (counted || !last.isAfter(at.position()));
     }
 
     private void caughtUp() {

@@ -10,6 +10,7 @@ import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
@@ -32,16 +33,24 @@ final class ShardFeed implements Feed {
     private final ShardReads shard;
     private final StreamId stream;
     private final View view;
+    private final long follower;
     private final EventLoop loop;
     private @Nullable Cursor after;
     private Seam seam;
     private boolean reachable = true;
     private boolean complete = true;
 
-    ShardFeed(ShardReads shard, ShardReads.Start start, @Nullable Cursor after, View view, EventLoop loop) {
+    ShardFeed(
+            ShardReads shard,
+            ShardReads.Start start,
+            @Nullable Cursor after,
+            View view,
+            long follower,
+            EventLoop loop) {
         this.shard = shard;
         this.after = after;
         this.view = view;
+        this.follower = follower;
         this.loop = loop;
         stream = start.stream();
         seam = start.seam();
@@ -53,7 +62,7 @@ final class ShardFeed implements Feed {
         ReadRequest request = new ReadRequest(
                 from == null ? null : from.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
         long waitNowMs = reachable && complete ? waitMs : Math.min(waitMs, UNREACHABLE_WAIT_MS);
-        return shard.page(stream, request, eventsMax, bytesMax, waitNowMs)
+        return shard.page(stream, request, eventsMax, bytesMax, waitNowMs, follower)
                 .onFailure(failure -> reachable = false)
                 .compose(found -> {
                     ReadPage page = take(found, from);
@@ -112,7 +121,11 @@ final class ShardFeed implements Feed {
         return reachable;
     }
 
-    /** Does nothing: the shard keeps no state for a feed, and a waiting call ends by itself. */
+    /** Gives up the claim. A waiting call ends by itself. */
     @Override
-    public void close() {}
+    public void close() {
+        if (follower != FollowerClaims.NOBODY) {
+            var unused = shard.release(stream.name(), follower);
+        }
+    }
 }

@@ -30,7 +30,7 @@ public final class ShardUpstream implements Upstream {
     }
 
     @Override
-    public Feed open(ShardReads.Start start, @Nullable Cursor after, View view) {
-        return new ShardFeed(home(start.stream().name()), start, after, view, loops.loop());
+    public Feed open(ShardReads.Start start, @Nullable Cursor after, View view, long follower) {
+        return new ShardFeed(home(start.stream().name()), start, after, view, follower, loops.loop());
     }
 }

@@ -18,6 +18,7 @@ public interface Upstream {
      *
      * @param start any start of this stream; only its stream and parts count
      * @param after null for the earliest event
+     * @param follower the id under which the feed holds a claim until its end; see {@link dev.tidemark.stream.FollowerClaims}
      */
-    Feed open(ShardReads.Start start, @Nullable Cursor after, View view);
+    Feed open(ShardReads.Start start, @Nullable Cursor after, View view, long follower);
 }

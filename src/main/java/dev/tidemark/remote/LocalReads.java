@@ -24,6 +24,7 @@ import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.Collected;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.Streams;
@@ -69,24 +70,41 @@ public final class LocalReads implements ShardReads {
     }
 
     @Override
-    public Future<Page> page(StreamId id, ReadRequest request, int eventsMax, long bytesMax, long waitMs) {
-        Supplier<Future<Page>> read = () -> state(id)
+    public Future<Page> page(
+            StreamId id, ReadRequest request, int eventsMax, long bytesMax, long waitMs, long follower) {
+        return of(id, stream -> {
+            FollowerClaims.Claim claim = reads.followers.claim(stream, follower, waitMs);
+            claim.confirm();
+            Supplier<Future<Page>> read = () -> {
+                long round = claim.round();
+                return page(id, request, eventsMax, bytesMax).onSuccess(found -> {
+                    if (!isNews(found.page(), request)) {
+                        claim.reach(round);
+                    } else if (found.page().end()) {
+                        claim.send(round);
+                    }
+                });
+            };
+            boolean reachable = stream.liveLogReachable();
+            Future<Page> page = waitMs == 0
+                    ? read.get()
+                    : StreamWait.until(
+                            stream,
+                            loops.loop(),
+                            waitMs,
+                            read,
+                            found -> isNews(found.page(), request)
+                                    || found.before().reachable() != reachable);
+            return page.andThen(ended -> reads.followers.responded(claim));
+        });
+    }
+
+    private Future<Page> page(StreamId id, ReadRequest request, int eventsMax, long bytesMax) {
+        return state(id)
                 .compose(before -> of(id, stream -> reads.scan(id.name(), withFloors(stream, request)))
                         .compose(scan ->
                                 request.descending() ? scan.next(eventsMax, bytesMax) : fill(scan, eventsMax, bytesMax))
                         .map(page -> new Page(thinned(page, request), before)));
-        if (waitMs == 0) {
-            return read.get();
-        }
-        return of(id, stream -> {
-            boolean reachable = stream.liveLogReachable();
-            return StreamWait.until(
-                    stream,
-                    loops.loop(),
-                    waitMs,
-                    read,
-                    page -> isNews(page.page(), request) || page.before().reachable() != reachable);
-        });
     }
 
     /**
@@ -237,8 +255,19 @@ public final class LocalReads implements ShardReads {
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return reads.await(name, after, waitMs);
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
+        return reads.await(name, after, waitMs, follower);
+    }
+
+    @Override
+    public Future<Void> release(StreamName name, long follower) {
+        reads.release(name, follower);
+        return Future.succeededFuture();
+    }
+
+    @Override
+    public Future<Void> awaitFollowers(StreamId id) {
+        return of(id, reads.followers::await);
     }
 
     @Override

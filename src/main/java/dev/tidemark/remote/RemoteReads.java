@@ -73,8 +73,13 @@ public final class RemoteReads implements Reads {
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return withFallback(of(name).await(name, after, waitMs), () -> Future.succeededFuture(Quiet.NO));
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
+        return withFallback(of(name).await(name, after, waitMs, follower), () -> Future.succeededFuture(Quiet.NO));
+    }
+
+    @Override
+    public void release(StreamName name, long follower) {
+        var unused = of(name).release(name, follower);
     }
 
     /** Falls back to {@code instead} if the owner's version lacks a call. */

@@ -7,6 +7,7 @@ import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadPage;
 import dev.tidemark.read.ReadRequest;
 import dev.tidemark.read.Reads;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.Future;
 
 /**
@@ -60,7 +61,8 @@ final class RemoteScan implements Reads.Scan {
     private record OfRequest(ShardReads shard, ShardReads.Extent extent, ReadRequest request) implements Rest {
         @Override
         public Future<ReadPage> first(int eventsMax, long bytesMax) {
-            return shard.page(extent.stream(), request, eventsMax, bytesMax, 0).map(ShardReads.Page::page);
+            return shard.page(extent.stream(), request, eventsMax, bytesMax, 0, FollowerClaims.NOBODY)
+                    .map(ShardReads.Page::page);
         }
 
         /** The range after a cursor. Events that are removed during the read are a gap, and don't fail the read. */

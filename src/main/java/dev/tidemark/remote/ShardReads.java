@@ -21,13 +21,14 @@ import dev.tidemark.read.TailAnswer;
 import dev.tidemark.read.Unread;
 import dev.tidemark.read.View;
 import dev.tidemark.stream.Collected;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads that a shard does for any node. The shard remembers nothing between two calls, so a reader can continue at
+ * The reads that a shard does for any node. No call needs the state of an earlier one, so a reader can continue at
  * the next owner. A member of a spread stream is read like an ordinary stream, but only by its id: see {@link
  * #refusalAsWhole}. A call with a {@link StreamId} fails with "not found" if the name has another generation.
  */
@@ -40,8 +41,9 @@ public interface ShardReads {
      *
      * @param waitMs longest wait for a page with an event, a gap, or another cursor than {@code after}; 0 not to wait.
      *     The wait also ends when the live log becomes reachable or unreachable
+     * @param follower a relay's id in the stream's {@link FollowerClaims}; {@link FollowerClaims#NOBODY} for other reads
      */
-    Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs);
+    Future<Page> page(StreamId stream, ReadRequest request, int eventsMax, long bytesMax, long waitMs, long follower);
 
     /** The first page of a read between two positions. */
     Future<ReadPage> between(StreamId stream, PositionRange range, int eventsMax, long bytesMax);
@@ -59,7 +61,13 @@ public interface ShardReads {
     Future<Unread> unread(StreamName name, @Nullable String after, Position through, View view);
 
     /** See {@link dev.tidemark.read.Reads#await}. Older nodes don't know this call. */
-    Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs);
+    Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower);
+
+    /** Gives up the claim that {@link #page} or {@link #await} has made. Older nodes don't know this call. */
+    Future<Void> release(StreamName name, long follower);
+
+    /** See {@link dev.tidemark.stream.FollowerWait#await}. Older nodes don't know this call. */
+    Future<Void> awaitFollowers(StreamId stream);
 
     /** See {@link dev.tidemark.stream.Streams#collected}; also for a member. Other streams are whole. Older nodes don't know this call. */
     Future<Collected> collected(StreamName name, long waitMs);

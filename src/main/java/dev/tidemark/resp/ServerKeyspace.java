@@ -4,6 +4,8 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.read.Reads;
+import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamNames;
 import dev.tidemark.resp.command.Keyspace;
 import dev.tidemark.stream.LiveStream;
@@ -17,8 +19,10 @@ import org.jspecify.annotations.Nullable;
 /** The {@link Keyspace} of a single server. Uses the streams' snapshots, without reading events. */
 public final class ServerKeyspace implements Keyspace, StreamNames {
     private final Streams streams;
+    private final Reads reads;
 
-    public ServerKeyspace(Streams streams) {
+    public ServerKeyspace(Streams streams, Reads reads) {
+        this.reads = reads;
         this.streams = streams;
     }
 
@@ -64,17 +68,22 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
             return Future.failedFuture(Problem.noStream(name));
         }
         StreamSnapshot snapshot = stream.snapshot();
-        return snapshot.isOpen()
-                ? Future.succeededFuture(snapshot.end())
-                : stream.open().compose(opened -> end(name));
+        if (snapshot.isOpen()) {
+            return Future.succeededFuture(snapshot.end());
+        }
+        return stream.open().compose(opened -> end(name), failure -> {
+            Position last = stream.wholeThrough();
+            return last == null || stream.isDeleted() ? Future.failedFuture(failure) : Future.succeededFuture(last);
+        });
     }
 
     @Override
     public Future<Long> added(StreamName name) {
         LiveStream stream = find(name);
-        return stream == null
-                ? Future.failedFuture(Problem.noStream(name))
-                : Future.succeededFuture(stream.snapshot().lastOrdinal());
+        StreamSnapshot snapshot = stream == null ? StreamSnapshot.COLD : stream.snapshot();
+        return snapshot.isOpen()
+                ? Future.succeededFuture(snapshot.lastOrdinal())
+                : reads.seam(name).map(Seam::appended);
     }
 
     @Override

@@ -5,13 +5,11 @@ import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.read.ReadProblems;
 import dev.tidemark.read.ReadRequest;
-import dev.tidemark.read.Seam;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
-import dev.tidemark.read.Subscription;
+import dev.tidemark.read.SubscriptionWrapper;
 import dev.tidemark.read.TailAnswer;
 import io.vertx.core.AsyncResult;
 import java.util.ArrayList;
@@ -26,26 +24,20 @@ import org.jspecify.annotations.Nullable;
  * <p>To begin with a tail, a search finds the oldest of the newest N matches. The subscription then begins just below
  * that one.
  */
-final class FilteredSubscription implements Subscription, Subscriber {
+final class FilteredSubscription extends SubscriptionWrapper {
     private final Search search;
     private final SieveCache sieves;
     private final SieveCache.Entry sieve;
-    private final Subscriber subscriber;
     private final Consumer<FoundTail> searched;
 
-    /** Null while the start is searched. */
-    private @Nullable Subscription all;
     /** Matches that may come while the subscription catches up, and aren't among the newest N; null if there are none. */
     private @Nullable OlderMatches older;
 
-    private boolean paused;
-    private boolean closed;
-
     FilteredSubscription(Search search, SieveCache sieves, Subscriber subscriber, Consumer<FoundTail> searched) {
+        super(subscriber);
         this.searched = searched;
         this.search = search;
         this.sieves = sieves;
-        this.subscriber = subscriber;
         sieve = sieves.join(search);
     }
 
@@ -72,9 +64,6 @@ final class FilteredSubscription implements Subscription, Subscriber {
                 .asStored()
                 .scan(search.name(), trial.thinnedBy(search.filter()))
                 .onComplete(tried -> search.client().later(() -> {
-                    if (closed) {
-                        return;
-                    }
                     if (tried.cause() instanceof Problem problem && problem.kind() == Problem.Kind.BAD_REQUEST) {
                         closed(problem, NOWHERE);
                     } else {
@@ -84,16 +73,11 @@ final class FilteredSubscription implements Subscription, Subscriber {
     }
 
     private void found(SubscribeRequest request, AsyncResult<FoundTail> found) {
-        if (closed) {
+        if (isClosed()) {
             return;
         }
         if (found.failed()) {
-            Problem problem = ReadProblems.ofSubscription(found.cause());
-            if (problem.kind() == Problem.Kind.UNAVAILABLE) {
-                interrupted(problem, NOWHERE);
-            } else {
-                closed(problem, NOWHERE);
-            }
+            closed(ReadProblems.ofSubscription(found.cause()), NOWHERE);
             return;
         }
         TailAnswer tail = found.result().tail();
@@ -112,18 +96,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
     }
 
     private void follow(SubscribeRequest request) {
-        Subscription started = search.reads().subscribe(search.name(), request, this);
-        all = started;
-        if (paused) {
-            started.pause();
-        }
-    }
-
-    // ---- calls from the subscription
-
-    @Override
-    public void hello(StreamId stream, Cursor cursor, Seam seam) {
-        subscriber.hello(stream, cursor, seam);
+        attach(to -> search.reads().subscribe(search.name(), request, to));
     }
 
     @Override
@@ -131,7 +104,7 @@ final class FilteredSubscription implements Subscription, Subscriber {
         List<Slice> kept = sieve.keep(events, search.metrics());
         List<Slice> given = older == null ? kept : without(older, kept);
         if (!given.isEmpty()) {
-            subscriber.events(given);
+            super.events(given);
         }
     }
 
@@ -151,100 +124,18 @@ final class FilteredSubscription implements Subscription, Subscriber {
     @Override
     public void caughtUp(Cursor cursor) {
         older = null;
-        subscriber.caughtUp(cursor);
-    }
-
-    @Override
-    public void sealed(Position through) {
-        subscriber.sealed(through);
-    }
-
-    @Override
-    public void fellBehind(Cursor cursor) {
-        subscriber.fellBehind(cursor);
+        super.caughtUp(cursor);
     }
 
     @Override
     public void gap(Gap gap, Position earliest) {
         // The ids of a recreated stream are unrelated to those that were searched.
         older = gap.reason() == Gap.Reason.RESET ? null : older;
-        subscriber.gap(gap, earliest);
+        super.gap(gap, earliest);
     }
 
     @Override
-    public void closed(Problem problem, Cursor cursor) {
-        leave();
-        subscriber.closed(problem, cursor);
-    }
-
-    @Override
-    public void interrupted(Problem problem, Cursor cursor) {
-        leave();
-        subscriber.interrupted(problem, cursor);
-    }
-
-    @Override
-    public boolean writable() {
-        return subscriber.writable();
-    }
-
-    @Override
-    public @Nullable ReadPermit requestRead() {
-        return subscriber.requestRead();
-    }
-
-    // ---- calls from the subscriber
-
-    @Override
-    public void drained() {
-        if (all != null) {
-            all.drained();
-        }
-    }
-
-    @Override
-    public void pause() {
-        paused = true;
-        if (all != null) {
-            all.pause();
-        }
-    }
-
-    @Override
-    public void resume() {
-        paused = false;
-        if (all != null) {
-            all.resume();
-        }
-    }
-
-    @Override
-    public Cursor cursor() {
-        return all == null ? NOWHERE : all.cursor();
-    }
-
-    @Override
-    public Seam seam() {
-        return all == null ? Seam.UNKNOWN : all.seam();
-    }
-
-    @Override
-    public boolean liveLogReachable() {
-        return all != null && all.liveLogReachable();
-    }
-
-    @Override
-    public void close() {
-        leave();
-        if (all != null) {
-            all.close();
-        }
-    }
-
-    private void leave() {
-        if (!closed) {
-            closed = true;
-            sieves.leave(search, sieve);
-        }
+    protected void release() {
+        sieves.leave(search, sieve);
     }
 }

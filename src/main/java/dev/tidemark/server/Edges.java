@@ -159,7 +159,12 @@ final class Edges {
                 ? http
                 : Future.all(
                                 http,
-                                deployResp(count, backend, backend.ingest(), new ServerKeyspace(streams), respOptions))
+                                deployResp(
+                                        count,
+                                        backend,
+                                        backend.ingest(),
+                                        new ServerKeyspace(streams, backend.reads()),
+                                        respOptions))
                         .mapEmpty();
     }
 

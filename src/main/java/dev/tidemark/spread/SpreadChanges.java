@@ -11,6 +11,8 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.keeper.MemberDirectory;
 import dev.tidemark.keeper.StreamDirectory;
+import dev.tidemark.read.LiveFollowers;
+import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.KeyedSerializer;
 import dev.tidemark.stream.Expiry;
@@ -160,12 +162,31 @@ public final class SpreadChanges implements Streams {
 
     @Override
     public Future<String> delete(StreamName name) {
-        return streams.delete(name).compose(left -> {
+        return awaitFollowers(name).compose(delivered -> streams.delete(name)).compose(left -> {
             KeeperStream head = streams.find(name);
             return head == null || head.membership() == null
                     ? Future.succeededFuture(left)
                     : inTime(syncMembers(head), name).map(left);
         });
+    }
+
+    /**
+     * Waits for the followers of all members of a spread stream, because the first member that is gone ends them. A
+     * member that doesn't respond in time is left out.
+     */
+    private Future<?> awaitFollowers(StreamName name) {
+        KeeperStream head = streams.find(name);
+        if (head == null || head.membership() == null || !head.membership().isLive()) {
+            return Future.succeededFuture();
+        }
+        Shards shards = ports.shards();
+        Future<Void> all = Future.join(IntStream.range(0, head.settings().spread())
+                        .mapToObj(member -> shards.at(Spread.shardOf(name, member, shards.count()), ShardReads.class))
+                        .map(member -> member.awaitFollowers(head.id()))
+                        .toList())
+                .<Void>mapEmpty()
+                .otherwiseEmpty();
+        return ports.within(LiveFollowers.WAIT_MS_MAX, all, Future::succeededFuture);
     }
 
     private Future<Void> inTime(Future<Void> settled, StreamName name) {

@@ -120,8 +120,13 @@ public final class SpreadReads implements Reads, FoldRequests {
     }
 
     @Override
-    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs) {
-        return map.known(name) == null ? whole.await(name, after, waitMs) : Future.succeededFuture(Quiet.NO);
+    public Future<Quiet> await(StreamName name, @Nullable Cursor after, long waitMs, long follower) {
+        return map.known(name) == null ? whole.await(name, after, waitMs, follower) : Future.succeededFuture(Quiet.NO);
+    }
+
+    @Override
+    public void release(StreamName name, long follower) {
+        whole.release(name, follower);
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.spread.merge.PageSize;
 import dev.tidemark.spread.merge.SpreadPosition;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,8 +56,8 @@ public final class SpreadStream {
      * @param through inclusive; {@link Position#MAX} for the tail
      */
     public Future<ShardReads.Page> page(
-            int member, Cursor after, Position through, PageSize size, boolean descending, View view, long waitMs) {
-        return page(member, after, through, size, descending, view, null, waitMs);
+            int member, Cursor after, Position through, PageSize size, boolean descending, View view) {
+        return page(member, after, through, size, descending, view, null);
     }
 
     /** @param filter see {@link ReadRequest#filter} */
@@ -67,15 +68,34 @@ public final class SpreadStream {
             PageSize size,
             boolean descending,
             View view,
-            @Nullable String filter,
-            long waitMs) {
+            @Nullable String filter) {
         String before = through.equals(Position.MAX)
                 ? null
                 : new Cursor(spread.generation(), EventId.firstAbove(through)).toString();
         ReadRequest request =
                 new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true, filter);
-        ShardReads reads = ports.shards().at(shard(member), ShardReads.class);
-        return checked(member, () -> reads.page(spread.id(), request, size.events(), size.bytes(), waitMs));
+        return page(member, request, size, 0, FollowerClaims.NOBODY);
+    }
+
+    /** Reads a member's next page for a feed; see {@link ShardReads#page}. */
+    public Future<ShardReads.Page> poll(
+            int member, Cursor after, PageSize size, View view, long waitMs, long follower) {
+        ReadRequest request = new ReadRequest(after.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
+        return page(member, request, size, waitMs, follower);
+    }
+
+    private Future<ShardReads.Page> page(int member, ReadRequest request, PageSize size, long waitMs, long follower) {
+        return call(
+                member,
+                ShardReads.class,
+                (reads, id) -> reads.page(id, request, size.events(), size.bytes(), waitMs, follower));
+    }
+
+    /** Gives up the claims that {@link #poll} has made. */
+    public void release(long follower) {
+        for (int member = 0; follower != FollowerClaims.NOBODY && member < members(); member++) {
+            var unused = ports.shards().at(shard(member), ShardReads.class).release(spread.name(), follower);
+        }
     }
 
     /**
@@ -184,7 +204,7 @@ public final class SpreadStream {
         return askAll(
                         timeoutMs,
                         member -> standing.hasExpired(member)
-                                ? page(member, begin, Position.MAX, new PageSize(1, 1), false, View.SEALED, 0)
+                                ? page(member, begin, Position.MAX, new PageSize(1, 1), false, View.SEALED)
                                 : null)
                 .map(pages -> standing.earliest(member -> pages.get(member)
                         .map(found -> found.page().events().isEmpty()
@@ -222,7 +242,7 @@ public final class SpreadStream {
         Cursor asked = new Cursor(spread.generation(), claimed);
         return askAll(
                         ports.holdMs(),
-                        member -> page(member, asked, Position.MAX, new PageSize(1, 1), false, View.SEALED, 0)
+                        member -> page(member, asked, Position.MAX, new PageSize(1, 1), false, View.SEALED)
                                 .transform(page -> Future.succeededFuture(
                                         page.failed() && SpreadPorts.is(Problem.Kind.POSITION_AHEAD, page.cause()))))
                 .compose(areBehind -> {

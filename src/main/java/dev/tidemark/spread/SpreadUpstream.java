@@ -28,10 +28,10 @@ public final class SpreadUpstream implements Upstream {
     }
 
     @Override
-    public Feed open(ShardReads.Start start, @Nullable Cursor after, View view) {
+    public Feed open(ShardReads.Start start, @Nullable Cursor after, View view, long follower) {
         Spread spread = Spread.parseOrNull(start.stream().name(), start.spread());
         return spread == null
-                ? whole.open(start, after, view)
-                : new SpreadFeed(map.stream(spread), after, view, start.seam());
+                ? whole.open(start, after, view, follower)
+                : new SpreadFeed(map.stream(spread), after, view, start.seam(), follower);
     }
 }

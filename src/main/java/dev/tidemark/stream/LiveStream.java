@@ -201,6 +201,19 @@ public interface LiveStream {
         return false;
     }
 
+    /**
+     * The newest event, if the stream was {@link #isIdleAndWhole} and hasn't been opened since; otherwise null. An
+     * opening that fails doesn't change this.
+     */
+    default @Nullable Position wholeThrough() {
+        return null;
+    }
+
+    /** True if the keeper of a stream with {@link #wholeThrough} has no connection to Redis, and so can't open it. */
+    default boolean lacksConnection() {
+        return false;
+    }
+
     /** The newest events of an idle stream, if a reader has found them lately; else empty. */
     default List<Slice> idleTail() {
         return List.of();
@@ -244,6 +257,14 @@ public interface LiveStream {
     /** Like {@link #follow}, but lets the stream become idle. The caller must hold this object meanwhile. */
     default Runnable watch(Runnable onAdvance) {
         return follow(onAdvance);
+    }
+
+    /** Calls all listeners of {@link #follow} and {@link #watch}. */
+    default void wakeFollowers() {}
+
+    /** The progress of the live followers. */
+    default FollowerClaims claims() {
+        return new FollowerClaims();
     }
 
     /** Retention removes no event above this position, because a collection needs the copies after its checkpoint. */

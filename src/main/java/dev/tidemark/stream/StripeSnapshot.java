@@ -45,6 +45,12 @@ public record StripeSnapshot(
     public static final StripeSnapshot COLD = new StripeSnapshot(
             ChunkView.EMPTY, null, 0, Position.ZERO, 0, Position.ZERO, Position.ZERO, 0, Losses.NONE, false);
 
+    /** The snapshot of an open stripe without a loss, whose events up to {@code tail} have all left memory. */
+    public static StripeSnapshot emptyAt(Position tail, long lastOrdinal) {
+        return new StripeSnapshot(
+                ChunkView.EMPTY, null, 0, tail, lastOrdinal, tail, tail, lastOrdinal, Losses.NONE, true);
+    }
+
     /** True if all events above {@code position} are here. */
     public boolean covers(Position position) {
         return isOpen && position.compareTo(floor) >= 0;

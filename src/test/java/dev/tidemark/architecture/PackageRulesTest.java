@@ -163,7 +163,7 @@ class PackageRulesTest {
     static final ArchRule REMOTE = mayUse("remote", "stream", "read");
 
     @ArchTest
-    static final ArchRule RELAY = mayUse("relay", "read", "remote");
+    static final ArchRule RELAY = mayUse("relay", "stream", "read", "remote");
 
     @ArchTest
     static final ArchRule SPREAD =

@@ -65,7 +65,7 @@ class StreamDirectoryTest {
         assertEquals(100_000, IdleStreams.of(directory, onlyNames, null, null).count());
         List<String> all = List.of("");
 
-        ServerKeyspace ofServer = new ServerKeyspace(directory);
+        ServerKeyspace ofServer = new ServerKeyspace(directory, null);
         assertEquals(100_000, ofServer.count(all).result());
         assertEquals(
                 List.copyOf(names), ofServer.list(all, "", Integer.MAX_VALUE).result());

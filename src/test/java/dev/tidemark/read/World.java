@@ -34,6 +34,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
@@ -115,6 +116,7 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     private boolean stepped;
 
     private final List<Runnable> followers = new ArrayList<>();
+    private final FollowerClaims claims = new FollowerClaims();
     private final Deque<Runnable> loopTasks = new ArrayDeque<>();
     private final Deque<Runnable> commands = new ArrayDeque<>();
     private final Deque<Runnable> replies = new ArrayDeque<>();
@@ -416,6 +418,11 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
         return step(random, true);
     }
 
+    /** Like {@link #step}, but no time passes. */
+    public void stepWithoutTimers(Random random) {
+        var unused = step(random, false);
+    }
+
     /** Lets everything happen that can without a timer. */
     @CanIgnoreReturnValue
     public World drain() {
@@ -618,6 +625,21 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     @Override
     public boolean liveLogReachable() {
         return !redisAway;
+    }
+
+    @Override
+    public boolean isWatchable() {
+        return true;
+    }
+
+    @Override
+    public FollowerClaims claims() {
+        return claims;
+    }
+
+    @Override
+    public void wakeFollowers() {
+        notifyFollowers();
     }
 
     @Override

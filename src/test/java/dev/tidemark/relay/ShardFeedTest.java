@@ -13,6 +13,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.read.World;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.Losses;
 import io.vertx.core.Future;
@@ -40,7 +41,7 @@ class ShardFeedTest {
                         world.id.name(),
                         new SubscribeRequest("earliest", -1, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE))
                 .result();
-        Feed feed = new ShardFeed(shard, start, null, View.LIVE, world);
+        Feed feed = new ShardFeed(shard, start, null, View.LIVE, FollowerClaims.NOBODY, world);
         for (int i = 0; i < 30; i++) {
             stream.append(random);
         }

@@ -1,9 +1,8 @@
 package dev.tidemark.relay;
 
 import dev.tidemark.event.id.Problem;
-import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
-import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.StreamReads;
 import dev.tidemark.read.SubscribeRequest;
 import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
@@ -11,6 +10,8 @@ import dev.tidemark.read.World;
 import dev.tidemark.remote.LocalReads;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.remote.wire.Operation;
+import dev.tidemark.remote.wire.Operations;
 import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.EventLoop;
 import io.vertx.core.Future;
@@ -27,8 +28,10 @@ import java.util.function.Supplier;
  * <p>Fault model: a call and its answer take their time; a call may fail before or after it has run, and may run twice; the owner may be
  * away, or be of an older version.
  */
-final class SimulatedNode implements Shards, Relays.Owners {
-    final Relays relays;
+public final class SimulatedNode implements Shards, Relays.Owners {
+    private static final Operations OPERATIONS = new Operations(List.of(ShardReads.class));
+
+    public final Relays relays;
 
     /** One call in so many meets a fault; 0 for none. */
     int faultsEvery;
@@ -63,9 +66,13 @@ final class SimulatedNode implements Shards, Relays.Owners {
     }
 
     SimulatedNode(World world, Random random, Relays.Options options) {
+        this(world, world.reads(), random, options);
+    }
+
+    public SimulatedNode(World world, StreamReads reads, Random random, Relays.Options options) {
         this.world = world;
         this.random = random;
-        local = new LocalReads(world, world.reads(), () -> world);
+        local = new LocalReads(world, reads, () -> world);
         Upstream upstream = new ShardUpstream(this, () -> world);
         relays = new Relays(
                 upstream, this, options, new AtomicLong(), ClientMemory.unlimited(), () -> loops.get(loop), world);
@@ -85,23 +92,19 @@ final class SimulatedNode implements Shards, Relays.Owners {
     public <T> T at(int shard, Class<T> calls) {
         return calls.cast(Proxy.newProxyInstance(
                 calls.getClassLoader(), new Class<?>[] {calls}, (proxy, method, with) -> {
-                    if (method.getName().equals("start")) {
-                        starts++;
-                        return call(() -> local.start((StreamName) with[0], (SubscribeRequest) with[1]));
+                    Operation operation = OPERATIONS.of(method);
+                    Supplier<Future<Object>> run =
+                            () -> operation.invoke(local, with).map(result -> result);
+                    if (!method.getName().equals("page")) {
+                        starts += method.getName().equals("start") ? 1 : 0;
+                        return call(run);
                     }
                     long waitMs = (Long) with[4];
                     int counted = waitMs == 0 ? 1 : 0;
                     pages++;
                     reads += counted;
                     readsMax = Math.max(readsMax, reads);
-                    return call(() -> local.page(
-                                    (StreamId) with[0],
-                                    (ReadRequest) with[1],
-                                    (Integer) with[2],
-                                    (Long) with[3],
-                                    waitMs))
-                            .eventually(() -> pagesArrive)
-                            .andThen(ended -> reads -= counted);
+                    return call(run).eventually(() -> pagesArrive).andThen(ended -> reads -= counted);
                 }));
     }
 

@@ -129,7 +129,7 @@ class RespEdgeIT {
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         fake(Reads.class),
-                        new ServerKeyspace(fake(Streams.class)),
+                        new ServerKeyspace(fake(Streams.class), fake(Reads.class)),
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),

@@ -84,7 +84,7 @@ class RespFaultsIT {
                 RespEdge.Parts.of(
                         vertx,
                         fake(Reads.class),
-                        new ServerKeyspace(fake(Streams.class)),
+                        new ServerKeyspace(fake(Streams.class), fake(Reads.class)),
                         new WritePorts(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),

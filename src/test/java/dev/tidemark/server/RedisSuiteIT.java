@@ -88,7 +88,7 @@ class RedisSuiteIT {
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
                         view.reads(),
-                        new ServerKeyspace(view.streams(parts.streams())),
+                        new ServerKeyspace(view.streams(parts.streams()), view.reads()),
                         null,
                         new BodyMemory(0, clock),
                         AccessControl.open(vertx, clock),

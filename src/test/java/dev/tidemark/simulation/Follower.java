@@ -29,6 +29,9 @@ import java.util.TreeSet;
  * event once or a gap, and the final ones in order.
  */
 final class Follower {
+    /** Time in which a follower that nothing hinders reaches the end of its stream. */
+    private static final long CATCH_UP_MS = 3_000;
+
     private final World world;
     private final Site site;
     private final History stream;
@@ -96,11 +99,20 @@ final class Follower {
                     ? connection.subscribe(stream.kind.stream, request, next)
                     : connection.subscribeAlone(stream.kind.stream, request, next);
             return Future.succeededFuture(next.loop.owner().setTimer(ms, over -> {
+                next.checkCaughtUp();
+                next.isOver = true;
                 next.subscription.close();
                 connection.close.run();
             }));
         });
         return next;
+    }
+
+    /** Checks that the present subscription has caught up, unless something has hindered it. */
+    void checkCaughtUp() {
+        if (session != null && session.subscription != null) {
+            session.checkCaughtUp();
+        }
     }
 
     /** Reads one page, in place of an earlier request. */
@@ -165,10 +177,15 @@ final class Follower {
         private Context loop;
         private Subscription subscription;
         private boolean isOfStream;
+        private boolean isOver;
         private boolean beginsLate;
         private int stalls;
         private int stallsLeft = 3;
 
+        /** The last time at which the session began, or was stalled. */
+        private long unhinderedMs = world.time.elapsedMs();
+
+        /** True from {@code caughtUp} until {@code fellBehind}. */
         boolean isCaughtUp;
 
         /** Null unless the server has ended the subscription. */
@@ -182,12 +199,46 @@ final class Follower {
             return isOfStream && equals(session);
         }
 
+        /** True if neither a fault nor a stall has hindered the session for a time. */
+        private boolean isUnhinderedFor(long ms) {
+            return isOfStream
+                    && stalls == 0
+                    && Math.max(unhinderedMs, site.calmSinceMs()) + ms <= world.time.elapsedMs();
+        }
+
+        private void checkCaughtUp() {
+            if (end == null && !isOver && !stream.isDeletionSent && isUnhinderedFor(CATCH_UP_MS)) {
+                world.count("followers that end caught up");
+                world.check(isCaughtUp, "a follower of %s doesn't catch up", stream.id);
+            }
+        }
+
+        /**
+         * Checks that a live follower has all acknowledged events at the deletion. The sealed view lacks those that
+         * weren't final. The members of a spread stream take appends until each is deleted.
+         */
+        private void checkLastEvents() {
+            if (counts()
+                    && isCaughtUp
+                    && stream.deletionSentMs > 0
+                    && isUnhinderedFor(world.time.elapsedMs() - stream.deletionSentMs)
+                    && (view == View.LIVE || stream.kind.arrivesInOrder())) {
+                world.count("live followers at a deletion");
+                stream.events.values().stream()
+                        .filter(event -> stream.kind.members() == 1 || event.knownMs < stream.deletionSentMs)
+                        .map(event -> event.id)
+                        .filter(id -> id.isAfter(passed) && !got.contains(id) && !History.liesIn(skipped, id))
+                        .forEach(Follower.this::miss);
+            }
+        }
+
         /** Takes nothing for a while. */
         void stall(long ms) {
             stalls++;
             world.time.after(
                     ms,
                     () -> loop.runOnContext(over -> {
+                        unhinderedMs = world.time.elapsedMs();
                         if (--stalls == 0) {
                             subscription.drained();
                         }
@@ -197,6 +248,7 @@ final class Follower {
         @Override
         public void hello(StreamId id, Cursor start, Seam seam) {
             isOfStream = id.equals(stream.id);
+            isCaughtUp = false;
             if (beginsLate) {
                 skipped.add(new Gap(Position.ZERO, start.position(), Gap.Reason.SKIPPED));
             }
@@ -261,6 +313,7 @@ final class Follower {
 
         @Override
         public void caughtUp(Cursor at) {
+            world.check(!isCaughtUp || !isOfStream, "a follower of %s catches up twice", stream.id);
             isCaughtUp = true;
             sealed(due);
         }
@@ -274,6 +327,8 @@ final class Follower {
 
         @Override
         public void fellBehind(Cursor at) {
+            world.check(isCaughtUp, "a follower of %s falls behind twice", stream.id);
+            isCaughtUp = false;
             world.count("followers that fell behind");
         }
 
@@ -281,6 +336,9 @@ final class Follower {
         public void closed(Problem problem, Cursor at) {
             end = problem;
             world.trace("< closed " + stream.id + " " + problem.kind());
+            if (Problem.isNotFound(problem)) {
+                checkLastEvents();
+            }
         }
 
         @Override

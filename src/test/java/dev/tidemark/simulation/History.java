@@ -98,6 +98,8 @@ final class History {
     int openChanges;
     /** True once a client has asked for the deletion. */
     boolean isDeletionSent;
+    /** The time of the first such request through {@link Writers}; 0 before it. */
+    long deletionSentMs;
     /** True if the deletion may be lost. */
     boolean mayReturn;
 

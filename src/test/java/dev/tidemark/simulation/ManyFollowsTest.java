@@ -21,6 +21,7 @@ import dev.tidemark.read.Subscriber;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.remote.LinkedShards;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,9 +67,13 @@ class ManyFollowsTest {
 
         /** Follows on a connection of its own. */
         Messages page(String stream, String after, boolean closeOnGap, SubscribeRequest.Slow slow) {
+            return page(stream, new SubscribeRequest(after, -1, View.LIVE, closeOnGap, slow));
+        }
+
+        Messages page(String stream, SubscribeRequest request) {
             Messages got = new Messages(this, stream);
-            connection.loop.post(() -> got.subscription = connection.subscribeAlone(
-                    new StreamName(stream), new SubscribeRequest(after, -1, View.LIVE, closeOnGap, slow), got));
+            connection.loop.post(
+                    () -> got.subscription = connection.subscribeAlone(new StreamName(stream), request, got));
             return got;
         }
 
@@ -92,6 +97,8 @@ class ManyFollowsTest {
         final Client client;
         final String stream;
         Subscription subscription;
+        /** True from {@code caught_up} until {@code fell_behind}. */
+        boolean isLive;
 
         Messages(Client client, String stream) {
             this.client = client;
@@ -118,6 +125,7 @@ class ManyFollowsTest {
 
         @Override
         public void caughtUp(Cursor cursor) {
+            isLive = true;
             all.add("caught_up");
         }
 
@@ -125,7 +133,9 @@ class ManyFollowsTest {
         public void sealed(Position through) {}
 
         @Override
-        public void fellBehind(Cursor cursor) {}
+        public void fellBehind(Cursor cursor) {
+            isLive = false;
+        }
 
         @Override
         public void gap(Gap gap, Position earliest) {
@@ -289,7 +299,8 @@ class ManyFollowsTest {
                             .await(
                                     new StreamName("s"),
                                     new Cursor(s.kept("s").id().generation(), seen),
-                                    60_000)));
+                                    60_000,
+                                    FollowerClaims.NOBODY)));
             assertTrue(s.world.time.elapsedMs() - beganMs < 1_000);
         });
     }
@@ -325,7 +336,8 @@ class ManyFollowsTest {
             List<Future<Quiet>> waits = new ArrayList<>();
             // The first wait ends between the starts of the others.
             for (long waitMs : List.of(750L, 20_000L, 20_000L)) {
-                waits.add(via.send(backend -> backend.reads().await(stream.kind.stream, end, waitMs)));
+                waits.add(via.send(
+                        backend -> backend.reads().await(stream.kind.stream, end, waitMs, FollowerClaims.NOBODY)));
                 scene.site().run(500);
             }
             assertFalse(waits.get(1).isComplete());
@@ -340,10 +352,11 @@ class ManyFollowsTest {
     void waitsForAbsentStreamsLeaveRoomToFollow() throws Exception {
         play(Plan.Kind.CLUSTER, "", s -> {
             StreamName absent = new StreamName("absent");
-            s.await(s.site.owner.send(backend -> Future.join(
-                    Stream.generate(() -> backend.reads().await(absent, null, 0).otherwiseEmpty())
-                            .limit(LinkedShards.POLLS_MAX)
-                            .toList())));
+            s.await(s.site.owner.send(backend -> Future.join(Stream.generate(() -> backend.reads()
+                            .await(absent, null, 0, FollowerClaims.NOBODY)
+                            .otherwiseEmpty())
+                    .limit(LinkedShards.POLLS_MAX)
+                    .toList())));
             assertTrue(s.site.owner.backend().manyReads().hasRoomToFollow().getAsBoolean());
         });
     }

@@ -161,7 +161,7 @@ final class ShardSimulation implements BackupTraffic.Others {
     public void pause(long ms) throws IOException {
         site.run(ms);
         plan.streams().forEach(model::look);
-
+        followers.values().forEach(Follower::checkCaughtUp);
         model.age();
         collections.forEach(CollectionClient::look);
         erasers.all.forEach(ErasingClient::look);
@@ -238,6 +238,12 @@ final class ShardSimulation implements BackupTraffic.Others {
         if (stream == null) {
             awaitOrCrash(writers.create(kind), "create", 12);
         } else if (dice < 4 || (stream.finish != null && dice < 25)) {
+            if (world.oneIn(2)) {
+                follower(stream).follow(20_000 + world.random.nextInt(2));
+                world.time.run(300);
+                writers.append(stream);
+                world.time.run(world.random.nextInt(10));
+            }
             awaitOrCrash(writers.delete(stream), plan.inCluster() ? "bury" : "delete", 4);
         } else if (dice < 25 && plan.inCluster() && isIdle(kind)) {
             awaitOrCrash(writers.change(stream), "register", 2);
@@ -440,8 +446,18 @@ final class ShardSimulation implements BackupTraffic.Others {
         }
     }
 
+    /** Deletes each stream right after its last append, which its follower must still get, also if it is parked. */
+    private void deleteFollowed() throws IOException {
+        streams().forEach(stream -> follower(stream).follow(60_000 + world.random.nextInt(2)));
+        pause(6_000);
+        for (History stream : streams()) {
+            site.owner.await("an append", writers.append(stream));
+            var unused = writers.delete(stream);
+        }
+    }
+
     private void deleteEverything() throws IOException {
-        streams().forEach(writers::delete);
+        deleteFollowed();
         if (world.oneIn(2)) {
             world.time.run(world.random.nextInt(40));
             site.kill(false);

@@ -99,6 +99,8 @@ class ShardSimulationTest {
                 "events with headers",
                 "followed events",
                 "wake-ups of parked pages",
+                "followers that end caught up",
+                "live followers at a deletion",
                 "drained groups",
                 "spoiled files",
                 "reads of uneven members",

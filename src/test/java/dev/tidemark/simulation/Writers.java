@@ -141,6 +141,7 @@ final class Writers {
         if (stream.openChanges > 0) {
             model.creating(stream.kind);
         }
+        stream.deletionSentMs = stream.isDeletionSent ? stream.deletionSentMs : world.time.elapsedMs();
         stream.isDeletionSent = true;
         stream.mayBeGone = true;
         return site.send(

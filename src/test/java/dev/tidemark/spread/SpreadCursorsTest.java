@@ -23,6 +23,7 @@ import dev.tidemark.spread.merge.SpreadFeed;
 import dev.tidemark.spread.merge.SpreadPosition;
 import dev.tidemark.spread.merge.SpreadRange;
 import dev.tidemark.spread.merge.SpreadTail;
+import dev.tidemark.stream.FollowerClaims;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -136,7 +137,7 @@ class SpreadCursorsTest {
     void aFeedWaitsForTheMemberThatItsCursorCameFrom() {
         tails[2] = world.id(50, 2);
         away = 2;
-        SpreadFeed feed = new SpreadFeed(stream, cursor(tails[2]), View.LIVE, Seam.UNKNOWN);
+        SpreadFeed feed = new SpreadFeed(stream, cursor(tails[2]), View.LIVE, Seam.UNKNOWN, FollowerClaims.NOBODY);
         assertFalse(follow(feed).failed());
         assertFalse(feed.isReachable());
         away = -1;
@@ -146,7 +147,8 @@ class SpreadCursorsTest {
 
     @Test
     void aFeedFailsIfAllMembersFindItsCursorAhead() {
-        SpreadFeed feed = new SpreadFeed(stream, cursor(world.id(50, 2)), View.LIVE, Seam.UNKNOWN);
+        SpreadFeed feed =
+                new SpreadFeed(stream, cursor(world.id(50, 2)), View.LIVE, Seam.UNKNOWN, FollowerClaims.NOBODY);
         assertTrue(SpreadPorts.is(Problem.Kind.POSITION_AHEAD, follow(feed).cause()));
     }
 

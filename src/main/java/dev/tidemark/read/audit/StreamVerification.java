@@ -67,7 +67,7 @@ public final class StreamVerification implements Verification {
 
     /** Opens the stream and begins the check. */
     public static Future<Verification> start(StreamSource source) {
-        return source.open()
+        return source.openLiveLog()
                 .compose(opened -> source.onWorker(() -> source.archive().check()))
                 .map(check -> new StreamVerification(source, check, source.watermark()));
     }

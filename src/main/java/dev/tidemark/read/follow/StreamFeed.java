@@ -8,6 +8,7 @@ import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.merge.ReaderPosition;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
+import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
 import java.util.ArrayDeque;
@@ -40,6 +41,12 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
     private final FanOut<StreamSubscription> rounds;
     /** Ends the registration with the stream; null until the first member joins. */
     private @Nullable Runnable unfollow;
+    /** Shows deletions and erasures how far the live members are. */
+    private final FollowerClaims.Claim claim;
+    /** The claims' round when the current round of the feed began. */
+    private long claimRound;
+    /** True if a live member has asked for more since then. */
+    private boolean isMoreDue;
     /** The snapshot of the current round; the empty {@code COLD} between rounds. */
     private StreamSnapshot snapshot = StreamSnapshot.COLD;
     /** The cached events of this round, for the most recently requested positions, newest first. */
@@ -59,6 +66,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
         this.loop = loop;
         this.limits = limits;
         rounds = new FanOut<>(this, loop, clock, limits.fanOutPerTurn());
+        claim = stream.claims().add();
     }
 
     EventLoop loop() {
@@ -77,6 +85,7 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
         if (!rounds.leave()) {
             return false;
         }
+        claim.release();
         if (unfollow != null) {
             unfollow.run();
         }
@@ -88,8 +97,17 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
         rounds.request();
     }
 
+    /** Requests a round for a live member that may still lack events. */
+    void requestMore() {
+        isMoreDue = true;
+        claim.fallBehind();
+        request();
+    }
+
     @Override
     public void begin() {
+        claimRound = claim.round();
+        isMoreDue = false;
         snapshot = stream.snapshot();
     }
 
@@ -104,6 +122,9 @@ final class StreamFeed implements FanOut.Work<StreamSubscription> {
         snapshot = StreamSnapshot.COLD;
         batches.clear();
         arrivedBatch = null;
+        if (!isMoreDue) {
+            claim.reach(claimRound);
+        }
     }
 
     @Override

@@ -272,15 +272,13 @@ public final class StreamSubscription implements Subscription {
             case UNREACHABLE -> beginRetryPause();
             case REACHED -> {
                 enter(State.FOLLOWING);
+                feed.requestMore();
                 StreamSnapshot snapshot = source.snapshot();
                 caughtUpIsDue = true;
                 // The history ends at the frontier. If this subscriber is still owed provisional events above it,
                 // followArrivals() reports caughtUp after delivering them.
                 if (!deliversOnArrival(snapshot) || !snapshot.tail().isAfter(merge.cursor())) {
                     reportCaughtUp();
-                }
-                if (!isClosed()) {
-                    feed.request();
                 }
             }
         }
@@ -378,7 +376,7 @@ public final class StreamSubscription implements Subscription {
             // merge.follow() moves the cursor past these events, and returns the gaps among them.
             delivery.deliver(events, merge.follow(snapshot, events), merge);
             if (!isClosed() && end.isAfter(merge.cursor())) {
-                feed.request();
+                feed.requestMore();
             }
         }
     }
@@ -426,7 +424,7 @@ public final class StreamSubscription implements Subscription {
                 return;
             }
             if (next.more()) {
-                feed.request();
+                feed.requestMore();
                 return;
             }
             reportCaughtUp();
@@ -544,7 +542,7 @@ public final class StreamSubscription implements Subscription {
 
     @Override
     public boolean liveLogReachable() {
-        return source.stream().liveLogReachable();
+        return source.liveLogReachable();
     }
 
     @Override

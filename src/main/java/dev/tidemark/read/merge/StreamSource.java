@@ -93,6 +93,9 @@ public final class StreamSource {
     /** The memory lease of a read that collects events, such as a tail; null for a read that passes each page on. */
     private @Nullable Lease collected;
 
+    /** The snapshot of an idle stream that can't be opened; see {@link #open}. */
+    private @Nullable StreamSnapshot standIn;
+
     private Clock clock = Clock.system();
     /** Monotonic time of the request; 0 once the first events were read, or if the read isn't timed. */
     private long requestedNs;
@@ -257,7 +260,16 @@ public final class StreamSource {
     }
 
     public StreamSnapshot snapshot() {
-        return stream.snapshot();
+        // Check the end first: an opening publishes its snapshot before it withdraws that end.
+        StreamSnapshot other = standIn;
+        boolean holds = other != null && other.tail().equals(stream.wholeThrough());
+        StreamSnapshot now = stream.snapshot();
+        return other != null && holds && !now.isOpen() ? other : now;
+    }
+
+    /** True if the stream's keepers can reach Redis. */
+    public boolean liveLogReachable() {
+        return stream.liveLogReachable() || (stream.wholeThrough() != null && !stream.lacksConnection());
     }
 
     public Generation generation() {
@@ -447,11 +459,43 @@ public final class StreamSource {
      * Opens the stream, so that memory and archive are up to date. Returns false if the live log is unreachable, so
      * that only archived events can be read. Fails if the stream is gone, or if the archive can't be opened either.
      *
+     * <p>An idle stream can't be opened while Redis is unreachable. If its archive has all events, this source shows it
+     * as open all the same, with nothing in memory. Readers are then served as if the stream had never been idle.
+     *
      * <p>After true, the snapshot may still not be open, because an unused stream can close again at once. The caller
      * then retries.
      */
     public Future<Boolean> open() {
         if (snapshot().isOpen()) {
+            return Future.succeededFuture(true);
+        }
+        if (mayStandIn()) {
+            return loadArchive().compose(loaded -> standIn() ? Future.succeededFuture(true) : openLiveLog());
+        }
+        return openLiveLog().map(opened -> opened || (mayStandIn() && standIn()));
+    }
+
+    private boolean mayStandIn() {
+        return stream.wholeThrough() != null
+                && stream.lacksConnection()
+                && stream.settings().arrivesInOrder()
+                && archive.isHere();
+    }
+
+    /** Takes the snapshot that an opening would publish, from the loaded archive. False if that lacks the stream's end. */
+    private boolean standIn() {
+        Position end = stream.wholeThrough();
+        long ordinal = archive.lastOrdinal(0);
+        if (end == null || !end.equals(watermark())) {
+            return false;
+        }
+        standIn = new StreamSnapshot(List.of(StripeSnapshot.emptyAt(end, ordinal)));
+        return true;
+    }
+
+    /** Like {@link #open}, for a read that needs the live log itself. */
+    public Future<Boolean> openLiveLog() {
+        if (stream.snapshot().isOpen()) {
             return Future.succeededFuture(true);
         }
         return stream.open().map(true).recover(failure -> {

@@ -125,7 +125,7 @@ final class FallingRange implements Reads.Scan {
         return stream.askAll(
                         SpreadPorts.PAGE_MS,
                         member -> parts.get(member).isWanted()
-                                ? stream.page(member, after, parts.get(member).through, part, true, view, filter, 0)
+                                ? stream.page(member, after, parts.get(member).through, part, true, view, filter)
                                 : null)
                 .compose(pages -> acceptPages(pages)
                         ? merged(eventsMax, bytesMax)

@@ -49,6 +49,7 @@ public final class SpreadFeed implements Feed {
     private final SpreadStream stream;
     private final EventLoop loop;
     private final View view;
+    private final long follower;
     private final List<Source> sources;
     private final Seam firstSeam;
 
@@ -97,10 +98,11 @@ public final class SpreadFeed implements Feed {
         int aheadRefusals;
     }
 
-    public SpreadFeed(SpreadStream stream, @Nullable Cursor after, View view, Seam seam) {
+    public SpreadFeed(SpreadStream stream, @Nullable Cursor after, View view, Seam seam, long follower) {
         this.stream = stream;
         this.after = after;
         this.view = view;
+        this.follower = follower;
         firstSeam = seam;
         known = Position.max(seam.tail(), seam.frontier());
         loop = stream.ports.loops().loop();
@@ -213,7 +215,7 @@ public final class SpreadFeed implements Feed {
         });
         PageSize size = now.size.among(
                 (int) merged.buffers.stream().filter(other -> !other.atEnd).count());
-        stream.page(buffer.member, buffer.fetched, Position.MAX, size, false, view, waitMs)
+        stream.poll(buffer.member, buffer.fetched, size, view, waitMs, follower)
                 .onComplete(found -> loop.post(() -> {
                     cancel.run();
                     if (found.succeeded()) {
@@ -348,6 +350,7 @@ public final class SpreadFeed implements Feed {
     @Override
     public void close() {
         closed = true;
+        stream.release(follower);
         if (call != null) {
             var unused = end(call);
         }

@@ -178,14 +178,7 @@ public final class SpreadRange implements Reads.Scan {
                         SpreadPorts.PAGE_MS,
                         member -> wanted.contains(merge.buffers.get(member))
                                 ? stream.page(
-                                        member,
-                                        merge.buffers.get(member).fetched,
-                                        through,
-                                        part,
-                                        false,
-                                        view,
-                                        filter,
-                                        0)
+                                        member, merge.buffers.get(member).fetched, through, part, false, view, filter)
                                 : null)
                 .compose(pages -> acceptPages(wanted, pages)
                         ? merged(eventsMax, bytesMax)

@@ -227,7 +227,7 @@ public final class SpreadTail {
             SpreadStream stream, int member, Position first, Position last, long bytesMax) {
         Cursor after = new Cursor(stream.spread.generation(), first.previous());
         PageSize size = new PageSize(Limits.TAIL_MAX, Math.min(bytesMax, ReadLimits.DEFAULT.pageBytes()));
-        return stream.page(member, after, last, size, true, View.LIVE, 0).compose(found -> {
+        return stream.page(member, after, last, size, true, View.LIVE).compose(found -> {
             ReadPage page = found.page();
             Position rest = page.cursor().position().previous();
             long room = bytesMax - Slice.jsonBytes(page.events());

@@ -173,7 +173,7 @@ abstract class ShardStateContract {
                         new Waker(() -> first.tryComplete("hello"), () -> first.tryComplete("refused"))));
         assertEquals("refused", await(first.future()));
         assertTrue(await(shard.metrics().groups().list(names.get(1)).map(false).otherwise(Problem::isNotFound)));
-        assertFalse(await(new ServerKeyspace(shard.streams()).has(names.get(2))));
+        assertFalse(await(new ServerKeyspace(shard.streams(), null).has(names.get(2))));
         assertEquals(0, shard.streams().count(List.of("")));
     }
 
