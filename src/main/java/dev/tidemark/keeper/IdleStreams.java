@@ -235,6 +235,13 @@ public final class IdleStreams {
         return held != null && !held.idleTail().isEmpty();
     }
 
+    /** True if a parked follower waits for a stream. */
+    boolean isWatched(StreamName name) {
+        Handle handle = handles.get(name.value());
+        KeeperStream held = handle == null ? null : handle.get();
+        return held != null && !held.claims().isEmpty(directory.clock.monotonicNs());
+    }
+
     boolean has(StreamId stream) {
         return young.has(stream);
     }
@@ -271,6 +278,11 @@ public final class IdleStreams {
      * change. Afterwards, the change counts as a use of the stream.
      */
     public Future<Void> whileOpen(StreamId id, Supplier<Future<Void>> change) {
+        return whileAwake(id, /* opens= */ true, change);
+    }
+
+    /** Like {@link #whileOpen}. A stream that isn't to be opened is only woken. */
+    Future<Void> whileAwake(StreamId id, boolean opens, Supplier<Future<Void>> change) {
         KeeperStream stream = directory.find(id.name());
         IdleState idleState = stream == null ? IdleState.NEVER : stream.idleState;
         if (stream == null || idleState.state().staysAwake()) {
@@ -279,11 +291,14 @@ public final class IdleStreams {
         synchronized (this) {
             idleState.changes++;
         }
+        if (!opens) {
+            wake(stream);
+        }
         // A young stream is opened first, so that Redis has its keys during the change. This asks the keeper even if
         // the stream looks open: the keeper may be making it idle just now, and then handles this request afterwards.
         // There is one exception. An opening that has found a loss stores it in the record, and so calls this method.
         // Waiting for that opening would be a deadlock. Such a stream has its keys, and can't become idle.
-        Future<Void> open = young.has(id) && !stream.published(0).isStoringLoss
+        Future<Void> open = opens && young.has(id) && !stream.published(0).isStoringLoss
                 ? directory.keepers.open(stream)
                 : Future.succeededFuture();
         return open.compose(opened -> change.get()).andThen(ended -> {

@@ -461,9 +461,9 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
-    public boolean lacksConnection() {
+    public @Nullable Position standsInThrough() {
         KeeperLoop loop = stripes.get(0).loop;
-        return loop != null && !loop.trouble().isEmpty();
+        return loop == null || loop.trouble().isEmpty() ? null : wholeThrough();
     }
 
     @Override

@@ -256,10 +256,12 @@ public final class StreamDirectory implements Streams {
         onPlanned = watcher;
     }
 
-    /** Changes the erasures in a stream's record. */
+    /** Changes the erasures in a stream's record. A stream whose archive stands in is opened later, by the sweep. */
     public Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
-        return whileOpen(
-                stream.id(), () -> catalog.revise(stream.entry, record -> record.with(change.apply(record.erasure()))));
+        Supplier<Future<Void>> write =
+                () -> catalog.revise(stream.entry, record -> record.with(change.apply(record.erasure())));
+        IdleStreams others = idle;
+        return others == null ? write.get() : others.whileAwake(stream.id(), stream.standsInThrough() == null, write);
     }
 
     /**
@@ -326,6 +328,12 @@ public final class StreamDirectory implements Streams {
     /** True if a name has a stream that isn't idle. */
     public boolean isAwake(StreamName name) {
         return awake.get(name.value()) != null;
+    }
+
+    /** True if a name has an idle stream for which parked followers wait. */
+    public boolean isWatched(StreamName name) {
+        IdleStreams others = idle;
+        return others != null && others.isWatched(name);
     }
 
     /** Number of idle streams. */

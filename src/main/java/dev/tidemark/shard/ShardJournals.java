@@ -83,7 +83,9 @@ final class ShardJournals implements GroupStore {
 
     @Override
     public boolean isIdle(StreamName stream) {
-        return !directory.streams().isAwake(stream) && !directory.streams().isAwake(stream.journal());
+        // Loading the groups again needs Redis, so they stay while the stream has followers, also parked ones.
+        StreamDirectory streams = directory.streams();
+        return !streams.isAwake(stream) && !streams.isAwake(stream.journal()) && !streams.isWatched(stream);
     }
 
     @Override

@@ -209,9 +209,12 @@ public interface LiveStream {
         return null;
     }
 
-    /** True if the keeper of a stream with {@link #wholeThrough} has no connection to Redis, and so can't open it. */
-    default boolean lacksConnection() {
-        return false;
+    /**
+     * Like {@link #wholeThrough}, but null unless the stream's keeper lacks its connection to Redis. The stream can't be
+     * opened then, and its archive has to stand in.
+     */
+    default @Nullable Position standsInThrough() {
+        return null;
     }
 
     /** The newest events of an idle stream, if a reader has found them lately; else empty. */

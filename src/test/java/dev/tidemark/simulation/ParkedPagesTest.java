@@ -13,6 +13,9 @@ import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.group.GroupId;
+import dev.tidemark.group.Groups;
+import dev.tidemark.group.Start;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
@@ -24,6 +27,7 @@ import dev.tidemark.simulation.ManyFollowsTest.Client;
 import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -192,6 +196,35 @@ class ParkedPagesTest {
             Problem refused = assertThrows(
                     Problem.class, () -> s.call(backend -> backend.reads().audit(name)));
             assertEquals(Problem.Kind.UNAVAILABLE, refused.kind());
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SERVER", "SERVER_WITH_TIER"})
+    void aQuietRoomFoldsErasesAndShowsItsGroupsWhileRedisIsUnreachable(Plan.Kind kind) throws Exception {
+        play(kind, YOUNG + " erase_within=1m", s -> {
+            StreamName name = new StreamName("s");
+            List<Position> ids = s.appendAll("s", List.of("a", "b", "c"), ProducerHeaders.NONE);
+            s.call(backend ->
+                    backend.groups().put(new GroupId(name, "g"), Start.EARLIEST, Map.of(), Groups.Existing.KEEP));
+            Messages got = new Client(s).page("s", "latest");
+            s.awaitIdle("s");
+            s.run(120_000);
+            s.world.redis.away();
+            s.world.time.run(1_000);
+            assertEquals(1, s.call(backend -> backend.groups().list(name)).size());
+            assertEquals(ids.get(2), s.call(backend -> backend.folds().foldNow(name)));
+            s.call(backend ->
+                    backend.erasures().before(name, EventId.of(ids.get(1)).toString()));
+            s.call(backend ->
+                    backend.erasures().event(name, EventId.of(ids.get(1)).toString()));
+            assertEquals(List.of("{erased:true}", "c"), s.read("s").events());
+            s.kill();
+            s.world.redis.back();
+            s.start();
+            assertEquals(List.of("{erased:true}", "c"), s.read("s").events());
+            s.runUntil("the payloads are swept", () -> s.kept("s").erasure().isSwept());
+            got.are("hello caught_up");
         });
     }
 

@@ -269,7 +269,7 @@ public final class StreamSource {
 
     /** True if the stream's keepers can reach Redis. */
     public boolean liveLogReachable() {
-        return stream.liveLogReachable() || (stream.wholeThrough() != null && !stream.lacksConnection());
+        return stream.liveLogReachable() || (stream.wholeThrough() != null && stream.standsInThrough() == null);
     }
 
     public Generation generation() {
@@ -476,10 +476,7 @@ public final class StreamSource {
     }
 
     private boolean mayStandIn() {
-        return stream.wholeThrough() != null
-                && stream.lacksConnection()
-                && stream.settings().arrivesInOrder()
-                && archive.isHere();
+        return stream.standsInThrough() != null && stream.settings().arrivesInOrder() && archive.isHere();
     }
 
     /** Takes the snapshot that an opening would publish, from the loaded archive. False if that lacks the stream's end. */

@@ -342,6 +342,11 @@ public class DiskStorage implements Storage {
 
     @Override
     public Future<Void> awaitDurable(LiveStream stream, Position through) {
+        // A stream becomes idle only when its events are durable. A fold would need Redis to find that out again.
+        Position idleThrough = stream.standsInThrough();
+        if (idleThrough != null && !idleThrough.isBefore(through)) {
+            return Future.succeededFuture();
+        }
         return fold.foldAll(stream)
                 .compose(watermark ->
                         watermark.isBefore(through) ? awaitDurable(stream, through) : keepFolded(stream, through));
@@ -349,6 +354,10 @@ public class DiskStorage implements Storage {
 
     @Override
     public Future<Position> awaitAllDurable(LiveStream stream) {
+        Position idleThrough = stream.standsInThrough();
+        if (idleThrough != null && stream.isOurs()) {
+            return Future.succeededFuture(idleThrough);
+        }
         return fold.foldAll(stream).compose(folded -> keepFolded(stream, folded).map(folded));
     }
 
