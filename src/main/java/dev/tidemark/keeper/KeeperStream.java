@@ -463,7 +463,8 @@ public final class KeeperStream implements LiveStream {
     @Override
     public @Nullable Position standsInThrough() {
         KeeperLoop loop = stripes.get(0).loop;
-        return loop == null || loop.trouble().isEmpty() ? null : wholeThrough();
+        boolean isCutOff = loop != null && !loop.trouble().isEmpty() && !claims.isEmpty(loop.clock.monotonicNs());
+        return isCutOff ? wholeThrough() : null;
     }
 
     @Override

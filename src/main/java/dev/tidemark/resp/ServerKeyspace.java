@@ -72,7 +72,7 @@ public final class ServerKeyspace implements Keyspace, StreamNames {
             return Future.succeededFuture(snapshot.end());
         }
         return stream.open().compose(opened -> end(name), failure -> {
-            Position last = stream.wholeThrough();
+            Position last = stream.standsInThrough();
             return last == null || stream.isDeleted() ? Future.failedFuture(failure) : Future.succeededFuture(last);
         });
     }

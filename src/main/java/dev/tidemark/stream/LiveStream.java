@@ -210,8 +210,8 @@ public interface LiveStream {
     }
 
     /**
-     * Like {@link #wholeThrough}, but null unless the stream's keeper lacks its connection to Redis. The stream can't be
-     * opened then, and its archive has to stand in.
+     * Like {@link #wholeThrough}, but null unless the stream has followers, and its keeper lacks the connection to Redis.
+     * Followers that didn't park would have kept the stream open. It can't be opened now, so its archive stands in.
      */
     default @Nullable Position standsInThrough() {
         return null;

@@ -22,11 +22,12 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class StreamDirectoryTest {
+    private final FakeClock clock = FakeClock.atStart();
+    private final KeeperGroup noKeepers =
+            new KeeperGroup(null, clock, 0, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
+
     @Test
     void listsStreamsInPagesByTheBeginningsOfTheirNames() {
-        FakeClock clock = FakeClock.atStart();
-        KeeperGroup noKeepers = new KeeperGroup(
-                null, clock, 0, null, null, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         StreamDirectory directory =
                 new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
         for (String name : List.of("b", "a/1", "é", "a", "c")) {
@@ -60,8 +61,8 @@ class StreamDirectoryTest {
                     case "namesFrom" -> names.tailSet((String) arguments[0]).iterator();
                     default -> throw new AssertionError(method.getName() + " " + arguments[0]);
                 });
-        StreamDirectory directory = new StreamDirectory(
-                null, null, null, NoSources.NONE, true, 1_000, 1_000, FakeClock.atStart(), Promise::promise);
+        StreamDirectory directory =
+                new StreamDirectory(null, noKeepers, null, NoSources.NONE, true, 1_000, 1_000, clock, Promise::promise);
         assertEquals(100_000, IdleStreams.of(directory, onlyNames, null, null).count());
         List<String> all = List.of("");
 

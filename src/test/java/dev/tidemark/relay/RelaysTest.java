@@ -219,6 +219,24 @@ class RelaysTest {
     }
 
     @Test
+    void aSubscriberOnABusyLoopGetsTheEventsThatTheRelayHadBeforeTheDeletion() {
+        follow("latest");
+        pass(5);
+        Followed late = follow(1, "latest", Slow.ARCHIVE, false);
+        pass(5);
+        Promise<Void> free = Promise.promise();
+        node.secondLoopRuns = free.future();
+        world.append(1);
+        pass(5);
+        world.delete();
+        pass(5);
+        free.complete();
+        pass(5);
+        assertEquals(List.of("hello", "caughtUp", "events", "closed NOT_FOUND"), late.recorder.said);
+        assertEquals(0, node.relays.bytes());
+    }
+
+    @Test
     void aMoveToAnOlderNodeClosesWithTheCursor() {
         Followed one = follow("latest");
         pass(5);

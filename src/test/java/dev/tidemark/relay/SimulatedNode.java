@@ -39,6 +39,9 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     /** Pages that have been read arrive only once this is complete. */
     Future<Void> pagesArrive = Future.succeededFuture();
 
+    /** The second event loop is busy until this is complete. */
+    Future<Void> secondLoopRuns = Future.succeededFuture();
+
     boolean away;
     boolean older;
     int starts;
@@ -56,7 +59,8 @@ public final class SimulatedNode implements Shards, Relays.Owners {
     private final class Loop implements EventLoop {
         @Override
         public void post(Runnable task) {
-            world.post(task);
+            Future<Void> free = this == loops.get(1) ? secondLoopRuns : Future.succeededFuture();
+            free.onComplete(now -> world.post(task));
         }
 
         @Override

@@ -253,6 +253,7 @@ class ParkedPagesTest {
             s.append("s", "b");
             s.killAndStart();
             s.world.redis.away();
+            new Client(s).page("s", "earliest");
             s.world.time.run(1_000);
             TailAnswer tail = s.call(backend -> backend.reads().tail(new StreamName("s"), 5, View.LIVE, 1 << 20));
             assertEquals(tail.complete(), ScriptedClient.texts(tail.events()).equals(List.of("a", "b")));

@@ -459,8 +459,8 @@ public final class StreamSource {
      * Opens the stream, so that memory and archive are up to date. Returns false if the live log is unreachable, so
      * that only archived events can be read. Fails if the stream is gone, or if the archive can't be opened either.
      *
-     * <p>An idle stream can't be opened while Redis is unreachable. If its archive has all events, this source shows it
-     * as open all the same, with nothing in memory. Readers are then served as if the stream had never been idle.
+     * <p>An idle stream can't be opened while Redis is unreachable. If it has followers, and its archive has all
+     * events, this source shows it as open all the same, with nothing in memory. So parking changes nothing for readers.
      *
      * <p>After true, the snapshot may still not be open, because an unused stream can close again at once. The caller
      * then retries.
