@@ -233,6 +233,23 @@ class SlowReplicaScriptsTest {
         });
     }
 
+    @Test
+    void aStreamThatAPromotedSpareLacksStillExists() throws Exception {
+        play(s -> {
+            makeSpare(s, 1, false);
+            Runnable spare = s.world.saveRedis();
+            s.world.redis.stalled = 1;
+            s.run(20_000);
+            Position first = s.append("new", "first");
+
+            restartOn(s, spare);
+
+            assertTrue(s.has("new"));
+            ScriptedClient.Read read = s.read("new");
+            assertTrue(read.byId().containsKey(first) || History.liesIn(read.gaps(), first), read::toString);
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aSpareThatAnOperatorPromotesShowsItsLoss(boolean hasLaggedBefore) throws Exception {

@@ -217,9 +217,12 @@ public final class Replicas {
         return laggingSinceNs != null;
     }
 
-    /** True if a replica lags, and the shard records in the tier what a failover could lose. */
+    /**
+     * True if a replica may lack acknowledged writes, and the shard records in the tier what a failover could lose. An
+     * operator may promote a spare, so that counts too.
+     */
     public boolean needWitness() {
-        return haveWitness() && isLagging();
+        return haveWitness() && (isLagging() || !excused.spares().isEmpty());
     }
 
     /** True if one of several replicas that appends wait for was late within the last seconds. */
