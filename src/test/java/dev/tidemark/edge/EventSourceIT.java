@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.http.RawClient;
 import dev.tidemark.http.RawWebSocket;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,6 +90,34 @@ class EventSourceIT {
                 assertEquals(201, append(port));
             }
             closePages();
+        }
+    }
+
+    @Test
+    void theLoadBalancerServesAgainAsSoonAsTheServerIsBack() throws Exception {
+        int behind = TestJvms.freePort();
+        try (Nginx nginx = manualsNginx(2, behind);
+                ServerProcess server = ServerProcess.launchJar(
+                        ServerProcess.jar(),
+                        dir.resolve("data"),
+                        Map.of(),
+                        "serve",
+                        "--port",
+                        Integer.toString(behind))) {
+            int port = nginx.url().getPort();
+            // Pages keep trying while the server starts.
+            Waiting.await()
+                    .until(() -> call(port, "GET " + EVENTS, BROWSER, "").status() != 200 || isListening(behind));
+            server.awaitReady();
+            assertEquals(201, append(port));
+        }
+    }
+
+    private static boolean isListening(int port) {
+        try {
+            return call(port, "GET /health/ready", "", "").status() == 200;
+        } catch (IOException | UncheckedIOException notYet) {
+            return false;
         }
     }
 
