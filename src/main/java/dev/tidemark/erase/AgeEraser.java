@@ -120,7 +120,7 @@ public final class AgeEraser {
             // The limit may have been raised since.
             boolean holds = late.through().ms() < nowMs - stream.settings().archiveMaxAgeMs();
             return (holds
-                            ? stream.open()
+                            ? open(stream)
                                     .compose(opened -> eraseThrough(stream, late.through(), RemovalLog.Kind.OVERDUE))
                             : Future.<Void>succeededFuture())
                     .onSuccess(erased -> {
@@ -135,7 +135,7 @@ public final class AgeEraser {
         if (!stream.settings().erasesByAge()) {
             return Future.succeededFuture();
         }
-        return stream.open().compose(opened -> {
+        return open(stream).compose(opened -> {
             Seam seam = ports.reads().knownSeam(stream);
             long beforeMs = stream.settings().agedBeforeMs(nowMs);
             boolean isDue = seam.tail().isAfter(stream.erasure().through())
@@ -146,6 +146,11 @@ public final class AgeEraser {
                             stream, Position.min(Position.before(beforeMs), seam.frontier()), RemovalLog.Kind.ERASED)
                     : Future.<Void>succeededFuture();
         });
+    }
+
+    /** Opens a stream, unless its archive stands in because Redis is unreachable. */
+    private static Future<Void> open(KeeperStream stream) {
+        return stream.standsInThrough() == null ? stream.open() : Future.succeededFuture();
     }
 
     private Future<Void> eraseThrough(KeeperStream stream, Position bound, RemovalLog.Kind cause) {

@@ -17,6 +17,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.RemovalLog;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.Expiry;
+import dev.tidemark.stream.FollowerWait;
 import io.vertx.core.Future;
 import java.util.List;
 import java.util.Map;
@@ -247,21 +248,23 @@ public final class Lifetimes {
     }
 
     /**
-     * Deletes a stream that has expired; the future never fails. Returns null if the stream certainly hasn't expired.
+     * Deletes a stream that has expired; the future never fails. Returns null if the stream is to be served.
      */
     @Nullable
     Future<Void> expireIfDue(KeeperStream stream) {
         long atMs = expiresMs(stream);
-        return atMs == Long.MAX_VALUE || atMs > clock.retentionMs()
-                ? null
-                : expire(stream).otherwiseEmpty();
+        if (atMs == Long.MAX_VALUE || atMs > clock.retentionMs() || stream.life.awaitsFollowers) {
+            return null;
+        }
+        Future<Void> expiry = expire(stream).otherwiseEmpty();
+        // The caller may be the very follower that the expiry waits for.
+        FollowerWait live = followersOf(stream);
+        return live == null ? expiry : live.briefly(expiry);
     }
 
     /**
      * Deletes a stream if it has really expired. The check holds the lock of the stream's name, and runs while no
-     * append is in progress. So neither a setting nor the last event can change meanwhile. A stream whose followers are
-     * just fetching its last events expires a moment later. That can't be awaited here, because their reads wait for
-     * this check.
+     * append is in progress. So neither a setting nor the last event can change meanwhile.
      */
     private Future<Void> expire(KeeperStream stream) {
         // The opening finds the stream's true end. An adopted stream expires only if its key is still missing.
@@ -270,9 +273,7 @@ public final class Lifetimes {
                         stream.adoption() == null ? Future.succeededFuture(true) : sources.isStillGone(stream))
                 .compose(may -> streams.nameLocks.run(
                         stream.name(),
-                        () -> stream.life.gate.runIfNoAppend(() -> may
-                                        && isOver(stream, expiresMs(stream))
-                                        && !stream.claims().isAnyBehind(clock.monotonicNs())
+                        () -> stream.life.gate.runIfNoAppend(() -> may && isOver(stream, expiresMs(stream))
                                 ? removeIfCopied(stream)
                                 : Future.succeededFuture())));
     }
@@ -283,13 +284,29 @@ public final class Lifetimes {
         return (collections == null ? Future.succeededFuture(0L) : collections.delayOfExpiryMs(stream))
                 .compose(delayMs -> {
                     if (delayMs == 0) {
-                        return streams.remove(stream, sources::expired)
+                        return awaitFollowers(stream)
+                                .compose(delivered -> streams.remove(stream, sources::expired))
                                 .onSuccess(left -> removals.add(RemovalLog.Kind.EXPIRED, stream.name(), 1))
                                 .mapEmpty();
                     }
                     stream.life.expiryHeldMs = clock.retentionMs() + delayMs;
                     return Future.succeededFuture();
                 });
+    }
+
+    /** Waits until the live followers have the last events. Look-ups find the stream meanwhile, because followers need them. */
+    private Future<Void> awaitFollowers(KeeperStream stream) {
+        FollowerWait live = followersOf(stream);
+        if (live == null) {
+            return Future.succeededFuture();
+        }
+        stream.life.awaitsFollowers = true;
+        return live.await(stream).andThen(over -> stream.life.awaitsFollowers = false);
+    }
+
+    /** The wait for a stream's followers; null if it has none. */
+    private @Nullable FollowerWait followersOf(KeeperStream stream) {
+        return stream.claims().isEmpty(clock.monotonicNs()) ? null : streams.followers;
     }
 
     // ---- the time that is left

@@ -108,7 +108,7 @@ public final class StreamDirectory implements Streams {
     volatile @Nullable CollectionHooks collectionHooks;
 
     /** Null until the shard has its reads. */
-    private volatile @Nullable FollowerWait followers;
+    volatile @Nullable FollowerWait followers;
 
     /** The watcher of {@link #watchYoung}. {@link IdleStreams#scheduleWakeUps} calls it. */
     volatile Consumer<StreamRecord> onPlanned = record -> {};

@@ -21,6 +21,9 @@ public final class StreamLife {
      */
     volatile long expiryHeldMs;
 
+    /** True while the expiry waits for live followers. {@link Lifetimes} writes. */
+    volatile boolean awaitsFollowers;
+
     private final KeeperStream stream;
 
     /**

@@ -56,6 +56,11 @@ public final class ConnectionScheduler {
         return may;
     }
 
+    /** True unless the connection is blocked. */
+    boolean hasRoom() {
+        return isWritable.getAsBoolean();
+    }
+
     /** Reports that a batch was written. This ends the writer's turn, so it must queue up again if others wait. */
     void wrote() {
         served = null;

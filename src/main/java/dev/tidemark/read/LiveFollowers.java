@@ -19,6 +19,7 @@ public final class LiveFollowers implements FollowerWait {
     /** Time after a take-over in which the followers' calls find the new owner. */
     private static final long RETURN_MS = 1_000;
 
+    private static final long BRIEF_MS = 500;
     private static final long POLL_MS_MAX = 20;
 
     private final EventLoop.Current loops;
@@ -64,6 +65,18 @@ public final class LiveFollowers implements FollowerWait {
         stream.wakeFollowers();
         poll(stream, round, clock.monotonicNs() + WAIT_MS_MAX * 1_000_000, 1, delivered);
         return delivered.future();
+    }
+
+    @Override
+    public Future<Void> briefly(Future<Void> removal) {
+        Promise<Void> first = Promise.promise();
+        EventLoop loop = loops.loop();
+        Runnable cancel = loop.schedule(BRIEF_MS, first::tryComplete);
+        removal.onComplete(ended -> loop.post(() -> {
+            cancel.run();
+            first.tryComplete();
+        }));
+        return first.future();
     }
 
     private void poll(LiveStream stream, long round, long untilNs, long pauseMs, Promise<Void> delivered) {

@@ -74,9 +74,6 @@ final class ParkedWait {
             unwatch.run();
             cancel.run();
             reads.followers.responded(claim);
-            if (ended.result().seam() == null) {
-                claim.fallBehind();
-            }
         });
     }
 

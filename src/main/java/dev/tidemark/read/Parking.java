@@ -41,9 +41,6 @@ public final class Parking {
     final EventLoop loop;
     private final ClientMemory memory;
     private final IntConsumer subscribers;
-    /** Stands for all parked subscriptions of this loop in the streams' claims. */
-    private final long follower = FollowerClaims.newFollower();
-
     /** Number of parked subscriptions on shared connections. */
     private int shared;
 
@@ -103,15 +100,19 @@ public final class Parking {
      */
     Runnable park(StreamName name, Cursor cursor, ParkingSubscription one) {
         Set<ParkingSubscription> all = waiting.computeIfAbsent(new ParkedAt(name, cursor), parkedAt -> {
-            loop.post(() -> poll(parkedAt));
+            loop.post(() -> poll(parkedAt, FollowerClaims.newFollower()));
             return new LinkedHashSet<>(2);
         });
         all.add(one);
         return () -> all.remove(one);
     }
 
-    /** Waits once on behalf of all subscriptions at a cursor, and then either wakes them or waits again. */
-    private void poll(ParkedAt parkedAt) {
+    /**
+     * Waits once on behalf of all subscriptions at a cursor, and then either wakes them or waits again.
+     *
+     * @param follower stands for these subscriptions in the stream's claims
+     */
+    private void poll(ParkedAt parkedAt, long follower) {
         Set<ParkingSubscription> all = Objects.requireNonNull(waiting.get(parkedAt));
         if (all.isEmpty()) {
             waiting.remove(parkedAt);
@@ -126,7 +127,7 @@ public final class Parking {
                     // No seam means that the stream may have something after the cursor, or that the call failed.
                     if (quiet.seam() == null) {
                         waiting.remove(parkedAt);
-                        wake(parkedAt.name, List.copyOf(all));
+                        wake(parkedAt.name, follower, List.copyOf(all));
                     } else {
                         for (ParkingSubscription one : all) {
                             one.stillAt(quiet.seam());
@@ -134,13 +135,13 @@ public final class Parking {
                         if (all.isEmpty()) {
                             reads.release(parkedAt.name, follower);
                         }
-                        poll(parkedAt);
+                        poll(parkedAt, follower);
                     }
                 });
     }
 
     /** Wakes subscriptions, and gives up the claim once each has its events or a claim of its own. */
-    private void wake(StreamName name, List<ParkingSubscription> all) {
+    private void wake(StreamName name, long follower, List<ParkingSubscription> all) {
         AtomicInteger waking = new AtomicInteger(all.size() + 1);
         Runnable over = () -> {
             if (waking.decrementAndGet() == 0) {

@@ -230,7 +230,7 @@ public final class ParkingSubscription extends SubscriptionWrapper {
     void wake(Runnable over) {
         endWakeUp = over;
         hasStalled = false;
-        if (isPaused()) {
+        if (isPaused() || !hasRoom()) {
             stall();
         }
         queue();
@@ -287,9 +287,15 @@ public final class ParkingSubscription extends SubscriptionWrapper {
     @Override
     public boolean writable() {
         boolean hasTurn = scheduler == null || scheduler.mayWrite(this);
-        boolean hasRoom = super.writable();
-        hasStalled |= !hasRoom;
+        boolean hasRoom = hasRoom();
+        if (!hasRoom) {
+            stall();
+        }
         return hasTurn && hasRoom;
+    }
+
+    private boolean hasRoom() {
+        return (scheduler == null || scheduler.hasRoom()) && super.writable();
     }
 
     @Override

@@ -17,9 +17,6 @@ public final class FollowerClaims {
     /** The follower of a call that makes no claim. Older nodes send no other. */
     public static final long NOBODY = 0;
 
-    /** The round of a claim whose follower is known to lack events. */
-    private static final long BEHIND = -1;
-
     // Changed under this object's lock.
     private final List<Claim> claims = new ArrayList<>(0);
     private volatile long round;
@@ -55,8 +52,9 @@ public final class FollowerClaims {
             reached = Math.max(reached, sent);
         }
 
+        /** Records that the follower may lack events again, whatever it had before. */
         public void fallBehind() {
-            reached = BEHIND;
+            reached = 0;
         }
 
         /** Sets the monotonic time at which the lease ends. */
@@ -130,10 +128,5 @@ public final class FollowerClaims {
     public synchronized boolean haveReached(long begun, long nowNs) {
         dropLapsed(nowNs);
         return claims.stream().allMatch(claim -> claim.reached >= begun);
-    }
-
-    /** True if a follower is known to be fetching events just now. */
-    public boolean isAnyBehind(long nowNs) {
-        return !haveReached(0, nowNs);
     }
 }

@@ -12,4 +12,7 @@ public interface FollowerWait {
      * Never fails.
      */
     Future<Void> await(LiveStream stream);
+
+    /** Completes with a removal that never fails, or after a fraction of the longest {@link #await}. */
+    Future<Void> briefly(Future<Void> removal);
 }

@@ -18,6 +18,7 @@ import dev.tidemark.simulation.ManyFollowsTest.Messages;
 import dev.tidemark.stream.Expiry;
 import io.vertx.core.Future;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -184,6 +185,36 @@ class LastEventsTest {
             room.append("a");
             room.call(backend -> backend.ingest().expire(ROOM, new Expiry(1, List.of())));
             room.followers.forEach(got -> got.are("hello caught_up a NOT_FOUND"));
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,false", "1,true", "3,false", "3,true"})
+    void allEventsThatAreAcknowledgedBeforeAFixedExpiryAreDelivered(int nodes, boolean running) throws Exception {
+        Room.play(nodes, room -> {
+            long atMs = room.s.world.time.wallMs() + 12_000;
+            room.open(Map.of("expire_at", Instant.ofEpochMilli(atMs).toString()), running);
+            room.s.world.time.run(atMs - 150 - room.s.world.time.wallMs());
+            room.slowLinksDown();
+            StringBuilder expected = new StringBuilder("hello caught_up ");
+            for (int i = 0; i < 30; i++) {
+                Future<AppendResult> appended = room.beginAppend("e" + i);
+                room.s.world.time.runUntil(appended::isComplete, 10_000);
+                expected.append(appended.succeeded() ? "e" + i + " " : "");
+                room.s.world.time.run(7);
+            }
+            assertTrue(expected.indexOf("e0 ") > 0 && expected.indexOf("e29") < 0, expected::toString);
+            room.followers.forEach(got -> got.are(expected + "NOT_FOUND"));
+        });
+    }
+
+    @Test
+    void aBlockedConnectionDoesNotDelayADeletion() throws Exception {
+        Room.play(1, room -> {
+            room.open(Map.of(), false);
+            room.clients.get(0).take(0);
+            room.append("a");
+            assertTrue(room.delete() < 500);
         });
     }
 

@@ -229,6 +229,21 @@ class ParkedPagesTest {
     }
 
     @Test
+    void theEventsOfAQuietRoomAgeWhileRedisIsUnreachable() throws Exception {
+        play(SERVER, YOUNG, s -> {
+            s.create("s", Map.of("event_max_age", "60s", "live_max_age", "1s"));
+            s.append("s", "a");
+            new Client(s).page("s", "latest");
+            s.awaitIdle("s");
+            s.world.redis.away();
+            s.world.time.run(1_000);
+            assertEquals(List.of("a"), s.read("s").events());
+            s.world.time.run(90_000);
+            assertEquals(List.of(), s.read("s").events());
+        });
+    }
+
+    @Test
     void aRoomThatMayHaveLostEventsStaysOpenForItsPage() throws Exception {
         play(SERVER, YOUNG, s -> {
             s.append("s", "a");
