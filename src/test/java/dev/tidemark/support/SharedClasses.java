@@ -21,9 +21,11 @@ import java.util.Set;
  * each start takes half the processor time with it. Made by the first start after a build, from lists of classes, because
  * {@code ArchiveClassesAtExit} leaves out picocli's old class files.
  */
-final class SharedClasses {
+public final class SharedClasses {
     /** The file costs as much as it saves in twenty starts. */
-    private static final List<String> FLAGS = Boolean.getBoolean("tidemark.fewJvms") ? List.of() : flags();
+    private static final List<String> FLAGS = Boolean.getBoolean("tidemark.fewJvms")
+            ? List.of()
+            : flags(Path.of(ServerProcess.jar()), SharedClasses::make);
 
     private SharedClasses() {}
 
@@ -32,13 +34,21 @@ final class SharedClasses {
         return FLAGS;
     }
 
-    private static List<String> flags() {
-        Path jar = Path.of(ServerProcess.jar());
+    /** The same for the jar of any build. It gets those of today's classes that it has. */
+    public static synchronized List<String> use(Path jar) {
+        return FLAGS.isEmpty() ? FLAGS : flags(jar, file -> dump(jar, file));
+    }
+
+    private interface Making {
+        void make(Path file) throws IOException;
+    }
+
+    private static List<String> flags(Path jar, Making making) {
         Path file = jar.resolveSibling("tidemark.classes").toAbsolutePath();
         try (var unused = TestJvms.lock("classes")) {
             if (!Files.exists(file) || Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(jar)) < 0) {
                 Files.deleteIfExists(file);
-                make(file);
+                making.make(file);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -73,13 +83,26 @@ final class SharedClasses {
                     .filter(line -> !line.contains(" source: "))
                     .forEach(line -> classes.add(line.replaceFirst(" id: \\d+$", "")));
         }
-        Path all = Files.write(work.resolve("all"), classes);
+        Files.write(list(), classes);
+        dump(Path.of(ServerProcess.jar()), file);
+        Trees.delete(work);
+    }
+
+    private static Path list() {
+        return Path.of(ServerProcess.jar()).resolveSibling("tidemark.classlist");
+    }
+
+    private static void dump(Path jar, Path file) throws IOException {
         Path made = file.resolveSibling(file.getFileName() + ".new");
-        Process dump = silently("-Xshare:dump", "-XX:SharedClassListFile=" + all, "-XX:SharedArchiveFile=" + made);
+        Process dump = silently(
+                "-cp",
+                jar.toString(),
+                "-Xshare:dump",
+                "-XX:SharedClassListFile=" + list(),
+                "-XX:SharedArchiveFile=" + made);
         if (dump.onExit().join().exitValue() == 0) {
             Files.move(made, file, StandardCopyOption.ATOMIC_MOVE);
         }
-        Trees.delete(work);
     }
 
     private static void useNode(Path work, Path list) throws IOException {

@@ -121,9 +121,7 @@ final class Audience {
         followers.forEach(follower -> site.outcomes.add(follower.summary()));
     }
 
-    /** In a cluster, a race decides whether a follower falls behind for a moment, so only the summaries count there. */
     void noteTranscripts() {
-        followers.forEach(
-                follower -> site.outcomes.add(site.nodes.size() == 1 ? follower.transcript() : follower.summary()));
+        followers.forEach(follower -> site.outcomes.add(follower.transcript()));
     }
 }

@@ -1,10 +1,14 @@
 package dev.tidemark.twins;
 
+import dev.tidemark.support.SharedClasses;
+import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A folder with the sources of one commit, and its {@code target/tidemark.jar}. */
 record Build(String version, Path folder) {
@@ -20,6 +24,13 @@ record Build(String version, Path folder) {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Flags that save a JVM with this jar processor time. */
+    List<String> flags() {
+        List<String> flags = new ArrayList<>(List.of(TestJvms.FIRST_COMPILER, "-XX:+UseSerialGC"));
+        flags.addAll(SharedClasses.use(Path.of(jar())));
+        return flags;
     }
 
     String jar() {

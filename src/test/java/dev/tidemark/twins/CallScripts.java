@@ -20,8 +20,7 @@ final class CallScripts {
     private CallScripts() {}
 
     /** Each kind of call, with its usual refusals. The reads come twice: while the room is awake, and after it has become idle. */
-    static void calls(Site site, int nodes) throws IOException {
-        site.start(nodes, Map.of());
+    static void calls(Site site) throws IOException {
         Room room = new Room(site, "room");
         room.append(1);
         room.append(5 + site.random.nextInt(5));
@@ -31,7 +30,7 @@ final class CallScripts {
         durableStreams(site);
         redisPort(site);
         // To a client, a node looks like a server.
-        if (nodes == 1) {
+        if (site.nodes.size() == 1) {
             for (Client client : site.clients()) {
                 library(site, client, room);
             }

@@ -117,7 +117,7 @@ final class Comparison {
                         bad.size(),
                         outcomes.size(),
                         harmsOf(bad),
-                        example.substring(0, Math.min(120, example.length())),
+                        example.substring(0, Math.min(160, example.length())),
                         clientOf(bad.get(0)));
     }
 

@@ -1,6 +1,7 @@
 package dev.tidemark.twins;
 
 import io.vertx.core.json.JsonObject;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -10,6 +11,8 @@ import java.util.stream.IntStream;
 /** A program that follows a room, or works in one of its groups. This class judges what it got by what the room has acknowledged. */
 abstract class Follower {
     static final String FINISHED = "finished";
+    /** The last two appends of a script have so many events, with the finish. A follower may be behind for these until its end. */
+    private static final int LAST_EVENTS = 4;
 
     final String caller;
     final Room room;
@@ -97,18 +100,24 @@ abstract class Follower {
 
     /** The events, gaps and end, which no race may change. */
     final Outcome summary() {
-        JsonObject seen = JsonObject.of(
-                        "events", numbers().equals(owed()) ? "all" : numbers() + " for " + owed(), "end", ending())
-                .put("gaps", types().stream().filter("gap"::equals).count());
-        return new Outcome(caller, client, seen, harms());
+        return new Outcome(caller, client, essentials(), harms());
     }
 
     /** Also each message with all its fields, for a script without races. */
     final Outcome transcript() {
-        if (isWorker) {
-            return summary();
-        }
-        return new Outcome(caller, client, ((JsonObject) summary().seen()).put("messages", messages()), harms());
+        // A waiting follower may find the new stream before its first event, or after it.
+        List<JsonObject> steady = messages().stream()
+                .filter(message ->
+                        start != Start.WAIT || !message.getString("type").equals("caught_up"))
+                .toList();
+        return isWorker ? summary() : new Outcome(caller, client, essentials().put("messages", steady), harms());
+    }
+
+    private JsonObject essentials() {
+        JsonObject seen = JsonObject.of("events", numbers().equals(owed()) ? "all" : numbers() + " for " + owed())
+                .put("end", ending())
+                .put("gaps", types().stream().filter("gap"::equals).count());
+        return harms().isEmpty() ? seen : seen.put("types", String.join(" ", types()));
     }
 
     private Set<Harm> harms() {
@@ -122,7 +131,10 @@ abstract class Follower {
         if (isStuck) {
             harms.add(Harm.STUCK);
         }
-        if (!room.isDeleted() && isBehind()) {
+        List<String> types = types();
+        if (isBehind()
+                && Collections.frequency(types.subList(types.lastIndexOf("fell_behind"), types.size()), "event")
+                        > LAST_EVENTS) {
             harms.add(Harm.LEFT_BEHIND);
         }
         return harms;

@@ -11,7 +11,11 @@ import java.util.List;
  * @param line words of one line below "From {@code after}" in docs/upgrading.md
  */
 record Intended(String after, String caller, String change, String line) {
-    static final List<Intended> ALL = List.of();
+    static final List<Intended> ALL = List.of(new Intended(
+            "0.5.0",
+            "full-house/first try: (WEB_SOCKET|EVENT_SOURCE|SHARED_.*|DURABLE_.*)",
+            "\"served\" -> \"refused\"",
+            "followers may take only [nine tenths]"));
 
     boolean covers(Build older, String someCaller, String someChange) {
         return Runtime.Version.parse(number(older.version())).compareTo(Runtime.Version.parse(number(after))) <= 0

@@ -1,7 +1,6 @@
 package dev.tidemark.twins;
 
 import dev.tidemark.support.ServerProcess;
-import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
@@ -19,8 +18,9 @@ final class Invocation implements AutoCloseable {
     private final Path errors;
 
     Invocation(Build build, Path folder, String url, String input, String... words) throws IOException {
-        List<String> command = new ArrayList<>(
-                List.of(ServerProcess.java(), TestJvms.FIRST_COMPILER, "-XX:+UseSerialGC", "-jar", build.jar()));
+        List<String> command = new ArrayList<>(List.of(ServerProcess.java()));
+        command.addAll(build.flags());
+        command.addAll(List.of("-jar", build.jar()));
         command.addAll(List.of(words));
         out = Files.createTempFile(folder, "out", "");
         errors = Files.createTempFile(folder, "errors", "");

@@ -3,6 +3,7 @@ package dev.tidemark.twins;
 import io.vertx.core.json.Json;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
+import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -50,6 +51,8 @@ record Outcome(String caller, Build client, Object seen, Set<Harm> harms) {
     private static Optional<String> change(String place, Object old, Object now) {
         if (old instanceof JsonObject before && now instanceof JsonObject after) {
             return before.fieldNames().stream()
+                    // Another type of message explains all its other fields.
+                    .sorted(Comparator.comparing(name -> !name.equals("type")))
                     .flatMap(name -> after.containsKey(name)
                             ? change(place + "." + name, before.getValue(name), after.getValue(name)).stream()
                             : Optional.of(

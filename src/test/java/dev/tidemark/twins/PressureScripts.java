@@ -17,7 +17,7 @@ import org.junit.jupiter.api.function.Executable;
 final class PressureScripts {
     private static final int CONNECTIONS = 300;
     private static final int PLACES = CONNECTIONS * 9 / 10;
-    private static final int STALLS = 10;
+    private static final int STALLS = 12;
 
     private PressureScripts() {}
 

@@ -18,8 +18,7 @@ final class RoomScripts {
     private RoomScripts() {}
 
     /** Rooms become idle, get events, become idle again, and are finished or deleted. */
-    static void quietRooms(Site site, int nodes) throws IOException {
-        site.start(nodes, Map.of());
+    static void quietRooms(Site site) throws IOException {
         Audience finished =
                 new Audience(site, "finished").withPages(ALL_WAYS).withClients().withWorkers();
         Audience deleted = new Audience(site, "deleted").withPages(ENDING_WAYS).withClients();

@@ -95,6 +95,7 @@ final class Site implements AutoCloseable {
         int redisPort = TestJvms.freePort();
         Map<String, String> all = new HashMap<>(SHORT_LAGS);
         all.putAll(Map.of("TIDEMARK_RESP_PORT", "" + redisPort, "TIDEMARK_RESP_WRITE", "true"));
+        all.put("JAVA_TOOL_OPTIONS", String.join(" ", build.flags()));
         all.putAll(place);
         all.putAll(settings);
         Node node = new Node(folder.resolve(name), TestJvms.freePort(), redisPort, all);
@@ -180,10 +181,10 @@ final class Site implements AutoCloseable {
                 .sum();
     }
 
-    /** Starts this build's clients, and those of the older builds. */
+    /** Starts this build's clients. A single server also gets those of the older builds, to which a node looks the same. */
     List<Client> clients() throws IOException {
         List<Client> all = new ArrayList<>(clientsOf(build));
-        for (Build older : olderClients) {
+        for (Build older : nodes.size() == 1 ? olderClients : List.<Build>of()) {
             all.addAll(clientsOf(older));
         }
         return all;

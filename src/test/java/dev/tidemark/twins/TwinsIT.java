@@ -43,14 +43,12 @@ class TwinsIT {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void calls(int nodes) {
-        compare("calls-" + nodes, site -> CallScripts.calls(site, nodes));
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void quietRooms(int nodes) {
-        compare("quiet-" + nodes, site -> RoomScripts.quietRooms(site, nodes));
+    void callsAndQuietRooms(int nodes) {
+        compare("calm-" + nodes, site -> {
+            site.start(nodes, Map.of());
+            CallScripts.calls(site);
+            RoomScripts.quietRooms(site);
+        });
     }
 
     @ParameterizedTest

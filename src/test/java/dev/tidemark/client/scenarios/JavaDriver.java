@@ -19,6 +19,7 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.Worker;
 import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.SharedClasses;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.TestJvms;
 import io.vertx.core.json.Json;
@@ -84,7 +85,10 @@ public final class JavaDriver {
 
     /** The same with the client in that jar. */
     static List<String> launchWith(Path jar) {
-        return launch("sockets", jar + File.pathSeparator + System.getProperty("java.class.path"));
+        List<String> command =
+                new ArrayList<>(launch("sockets", jar + File.pathSeparator + System.getProperty("java.class.path")));
+        command.addAll(1, SharedClasses.use(jar));
+        return command;
     }
 
     private static List<String> launch(String transport, String classPath) {

@@ -6,9 +6,19 @@ import java.util.stream.Stream;
 
 /** Finds an interpreter that can run the Python client. */
 public final class Python {
+    /** Null before the first search. */
+    private static String found;
+
     private Python() {}
 
-    public static String forTheClient() {
+    public static synchronized String forTheClient() {
+        if (found == null) {
+            found = search();
+        }
+        return found;
+    }
+
+    private static String search() {
         return Stream.of(Program.PYTHON.path(), "/usr/bin/python3")
                 .filter(Python::runsTheClient)
                 .findFirst()
