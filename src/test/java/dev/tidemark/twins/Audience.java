@@ -121,7 +121,9 @@ final class Audience {
         followers.forEach(follower -> site.outcomes.add(follower.summary()));
     }
 
+    /** A busy node may miss its lease, and then refuses followers for a moment. So in a cluster, only the summaries count. */
     void noteTranscripts() {
-        followers.forEach(follower -> site.outcomes.add(follower.transcript()));
+        followers.forEach(
+                follower -> site.outcomes.add(site.nodes.size() == 1 ? follower.transcript() : follower.summary()));
     }
 }

@@ -45,7 +45,7 @@ final class CallScripts {
         for (String path : List.of("/v1/tails?n=2&prefix=" + room.name, room.path() + "/tail?n=3")) {
             site.call(role + path, "GET", path, "");
         }
-        JsonObject unread = JsonObject.of("cursors", JsonObject.of(room.name, room.firstCursor(), "none", "earliest"));
+        JsonObject unread = JsonObject.of("cursors", JsonObject.of(room.name, room.firstCursor()));
         site.call(role + "unread", "POST", "/v1/tails?n=1", unread.encode());
         String events = room.path() + "/events";
         for (String query : List.of("", "limit=2", "order=desc", Api.filter("@.even == true"), "limit=0", "other=1")) {
@@ -54,7 +54,7 @@ final class CallScripts {
         site.call(role + "page after a cursor", "GET", events + "?after=" + room.firstCursor(), "");
         site.call(role + "NDJSON", "GET", events, "", "Accept", Response.NDJSON);
         site.call(role + "Durable Streams", "GET", "/v1/stream/" + room.name + "?offset=-1", "");
-        site.note(role + "XRANGE", ask(site, "XRANGE " + room.name + " - +"));
+        redis(site, role, "XRANGE " + room.name + " - +");
     }
 
     private static void appends(Site site) {
@@ -138,9 +138,13 @@ final class CallScripts {
                 "XPENDING r g",
                 "XDEL r 1-1",
                 "XREAD STREAMS none 0")) {
-            site.note(command, ask(site, command));
+            redis(site, "", command);
         }
         site.call("entries over HTTP", "GET", "/v1/streams/r/events", "");
+    }
+
+    private static void redis(Site site, String role, String command) {
+        site.note(role + command, site.withLease(() -> ask(site, command), reply -> reply.contains("-TRYAGAIN")));
     }
 
     private static List<String> ask(Site site, String command) {

@@ -66,6 +66,16 @@ record Response(int status, HttpHeaders headers, String text) {
         return text.contains("\"complete\":true") || header("Stream-Up-To-Date").equals("true");
     }
 
+    /** True for a read that isn't complete, although it has no next page. */
+    boolean lacksEvents() {
+        return text.contains("\"complete\":false") && !text.contains("\"next\":\"");
+    }
+
+    /** The same for a read of Durable Streams. */
+    boolean isNotUpToDate() {
+        return !header("Stream-Next-Offset").isEmpty() && !isComplete();
+    }
+
     /** True if the same request may succeed later. */
     boolean isPassing() {
         return isPassing(status);

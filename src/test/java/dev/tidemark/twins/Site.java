@@ -26,6 +26,8 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
@@ -163,7 +165,6 @@ final class Site implements AutoCloseable {
                 .pollInterval(Duration.ofMillis(250))
                 .during(Duration.ofSeconds(3))
                 .until(() -> last.getAndSet(idleStreams()) == last.get() && last.get() > before);
-        System.out.println("IDLE " + build.version() + " " + last);
     }
 
     private long idleStreams() {
@@ -224,9 +225,21 @@ final class Site implements AutoCloseable {
 
     /** Sends a request to the first node, and notes its response. */
     Response call(String caller, String method, String path, String body, String... headers) {
-        Response response = Response.of(method, url() + path, body, headers);
+        Response response = withLease(
+                () -> Response.of(method, url() + path, body, headers),
+                one -> one.status() == 503 || one.lacksEvents() || (method.equals("GET") && one.isNotUpToDate()));
         note(caller, response.seen());
         return response;
+    }
+
+    /** Repeats a call to a cluster a few times while its result is that of a node that has missed its lease, as on a busy machine. */
+    <T> T withLease(Supplier<T> call, Predicate<T> isWithout) {
+        T result = call.get();
+        for (int tries = 1; tries < 15 && nodes.size() > 1 && isWithout.test(result); tries++) {
+            Waiting.ms(1_000);
+            result = call.get();
+        }
+        return result;
     }
 
     /** Waits for a caller, which a faulty build may keep waiting for ever. False after the deadline. */

@@ -54,7 +54,11 @@ class TwinsIT {
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void deletionAfterTheLastEvent(int nodes) {
-        compareInTurn("deletion-" + nodes, site -> RoomScripts.deletionAfterTheLastEvent(site, nodes));
+        // Under load, older clusters lose this race too, and would hide a newer one's harm.
+        compare(
+                "deletion-" + nodes,
+                site -> RoomScripts.deletionAfterTheLastEvent(site, nodes),
+                nodes == 1 ? Site::together : Assertions::assertAll);
     }
 
     @ParameterizedTest
@@ -76,7 +80,7 @@ class TwinsIT {
 
     @Test
     void stallingReplica() {
-        compareInTurn("replica", PressureScripts::stallingReplica);
+        compare("replica", PressureScripts::stallingReplica);
     }
 
     @Test
@@ -87,11 +91,6 @@ class TwinsIT {
     /** Most scripts mainly wait, so all builds run them at once. */
     private void compare(String name, Script script) {
         compare(name, script, Site::together);
-    }
-
-    /** For a race that load makes any build lose. */
-    private void compareInTurn(String name, Script script) {
-        compare(name, script, Assertions::assertAll);
     }
 
     private void compare(String name, Script script, Consumer<List<Executable>> runner) {
@@ -125,7 +124,6 @@ class TwinsIT {
     }
 
     private List<Outcome> run(String name, Script script, Build build, List<Build> olderClients) throws Exception {
-        long began = System.nanoTime();
         Site site = new Site(build, olderClients, Files.createTempDirectory(folder, "site"));
         try (site) {
             script.run(site);
@@ -135,7 +133,6 @@ class TwinsIT {
                     Stream.concat(site.outcomes.stream().map(TwinsIT::line), site.logs())
                             .toList());
         }
-        System.out.println("TOOK " + name + " " + (System.nanoTime() - began) / 1_000_000_000);
         assertFalse(site.outcomes.isEmpty(), name + " has no outcomes");
         return site.outcomes;
     }
