@@ -372,13 +372,16 @@ class ForwardingIT {
     }
 
     @Test
-    void aForwardedFollowerWithoutAPlaceIsCutOffAndTheLiveOneStays() throws Exception {
+    void aForwardedFollowerWithoutAPlaceIsAskedToRetryAndTheLiveOneStays() throws Exception {
         try (EdgeFixture full = new EdgeFixture(
                 EdgeFixture.options(EdgeFixture.SMALL, HttpOptions.Timeouts.DEFAULT), 64L << 20, 2, true)) {
             full.reads.stream("s").with("0");
             full.shards.takesCalls = false;
             try (RawWebSocket live = new RawWebSocket(full.port, SUBSCRIBE).open();
                     RawClient refused = full.raw().send(FOLLOW)) {
+                RawClient.Answer refusal = refused.answer();
+                assertEquals(200, refusal.status());
+                assertTrue(refusal.text().matches("(?s).*limits.connections.*\nretry: \\d+\n\n"), refusal.text());
                 assertTrue(refused.isClosedByServer());
                 full.subscription().hello();
                 assertEquals("hello", live.message().getString("type"));
