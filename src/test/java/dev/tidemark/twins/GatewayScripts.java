@@ -29,6 +29,7 @@ final class GatewayScripts {
 
     static void statuses(Site site) throws IOException {
         site.start(1, Map.of());
+        new Room(site, "warm").append(1);
         List<Executable> callers = new ArrayList<>();
         for (Client client : site.clientsOf(site.build)) {
             callers.add(() -> {
@@ -78,7 +79,8 @@ final class GatewayScripts {
             List<List<String>> calls = IntStream.range(0, EVENTS)
                     .mapToObj(n -> List.of(stream, text(n)))
                     .toList();
-            client.driver().begin("calls", stream, "calls", calls, "callers", 0);
+            // A client treats a status differently once Tidemark has responded to it, so it reads first.
+            client.driver().begin("calls", stream, "calls", calls, "callers", 0, "warm_gate", site.folder);
             outcomes = client.driver().end().getJsonArray("outcomes");
         } while (!client.proxy().hasStruck());
 
