@@ -17,12 +17,12 @@ import org.junit.jupiter.api.function.Executable;
 final class PressureScripts {
     private static final int CONNECTIONS = 300;
     private static final int PLACES = CONNECTIONS * 9 / 10;
-    private static final int STALLS = 12;
+    private static final int STALLS = 20;
 
     private PressureScripts() {}
 
     /** Pages take nine tenths of the connections. More arrive, also through the manual's load balancer, and then some leave. */
-    static void fullHouse(Site site) throws Exception {
+    static void fullHouse(Site site, Build oldest) throws Exception {
         site.start(
                 1,
                 Map.of(
@@ -51,7 +51,7 @@ final class PressureScripts {
             }
         }
         for (Way way : List.of(Way.WEB_SOCKET, Way.EVENT_SOURCE, Way.SHARED_EVENT_STREAM, Way.DURABLE_EVENT_SOURCE)) {
-            String url = site.closing(loadBalancer(site)).url().toString();
+            String url = site.closing(loadBalancer(site, oldest)).url().toString();
             balanced.join(room, way, Start.EARLIEST, node, url);
             balanced.await(Follower::hasTried);
             int status =
@@ -68,8 +68,9 @@ final class PressureScripts {
         RoomScripts.conclude(List.of(seated, direct, balanced));
     }
 
-    private static Nginx loadBalancer(Site site) throws IOException {
-        String block = dev.tidemark.manual.Page.of("docs/proxies.md").blocks("nginx").stream()
+    /** As the oldest manual has it, because users keep their configuration. */
+    private static Nginx loadBalancer(Site site, Build oldest) throws IOException {
+        String block = dev.tidemark.manual.Page.of(oldest.folder() + "/docs/proxies.md").blocks("nginx").stream()
                 .filter(one -> one.contains("upstream"))
                 .findFirst()
                 .orElseThrow();
@@ -80,7 +81,7 @@ final class PressureScripts {
                         "server 127.0.0.1:" + site.nodes.get(0).port()));
     }
 
-    /** One of two replicas stands still for 0.8 s now and then, as with a slow disk, while eight writers append. */
+    /** One of two replicas stands still for about 0.8 s now and then, as with a slow disk, while eight writers append. */
     static void stallingReplica(Site site) throws IOException {
         NodeNetwork network = NodeNetwork.ofLoopback();
         ZonedRedis redis = new ZonedRedis(site.folder, network);
@@ -101,9 +102,9 @@ final class PressureScripts {
         actors.add(() -> {
             try {
                 for (int n = 0; n < STALLS; n++) {
-                    Waiting.ms(1_200 + site.random.nextInt(1_000));
+                    Waiting.ms(300 + site.random.nextInt(1_500));
                     Signals.send("STOP", redis.server(1).pid());
-                    Waiting.ms(800);
+                    Waiting.ms(550 + site.random.nextInt(600));
                     Signals.send("CONT", redis.server(1).pid());
                 }
             } finally {

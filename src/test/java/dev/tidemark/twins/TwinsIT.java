@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs each script against earlier builds and a newer one, and lets {@link Comparison} judge what the callers saw. The newer server also
  * meets the earlier builds' clients. Scripts use only public interfaces, and expect nothing themselves.
  *
- * <p>{@code tidemark.twins.old} names the folders of the earlier {@link Build}s, with commas between them. {@code tidemark.twins.new} names
+ * <p>{@code tidemark.twins.old} names the folders of the earlier {@link Build}s, oldest first, with commas between them. {@code tidemark.twins.new} names
  * the newer one, by default this one. The outcomes of each run are kept in {@code target/twins-reports}.
  */
 @FreshJvms
@@ -37,6 +37,12 @@ class TwinsIT {
     private interface Script {
         void run(Site site) throws Exception;
     }
+
+    private final Build newer = Build.in(System.getProperty("tidemark.twins.new", "."));
+    private final List<Build> earlier = Stream.of(
+                    System.getProperty("tidemark.twins.old", ".").split(","))
+            .map(Build::in)
+            .toList();
 
     @TempDir
     Path folder;
@@ -75,7 +81,7 @@ class TwinsIT {
 
     @Test
     void fullHouse() {
-        compare("full-house", PressureScripts::fullHouse);
+        compare("full-house", site -> PressureScripts.fullHouse(site, earlier.get(0)));
     }
 
     @Test
@@ -94,10 +100,6 @@ class TwinsIT {
     }
 
     private void compare(String name, Script script, Consumer<List<Executable>> runner) {
-        Build newer = Build.in(System.getProperty("tidemark.twins.new", "."));
-        List<Build> earlier = Stream.of(System.getProperty("tidemark.twins.old").split(","))
-                .map(Build::in)
-                .toList();
         List<Outcome> now = new CopyOnWriteArrayList<>();
         Map<Build, List<Outcome>> old = new ConcurrentHashMap<>();
         List<Executable> runs = new ArrayList<>();
