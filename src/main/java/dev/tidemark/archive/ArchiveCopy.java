@@ -141,6 +141,11 @@ public final class ArchiveCopy {
     private Supplier<List<Gap>> removed;
     /** Maps the first id of a copy to the highest id that the copy may have. */
     private UnaryOperator<Position> ends;
+
+    /** Bytes that the copy may take before {@link #endsWhenLarge} limits it. */
+    private long bytesLeft = Long.MAX_VALUE;
+
+    private UnaryOperator<Position> endsWhenLarge = event -> Position.MAX;
     /**
      * The last event of the <i>earlier copy</i>, which this one continues or replaces; null if there is none. In the
      * tier, that is the end of the segments so far.
@@ -178,6 +183,16 @@ public final class ArchiveCopy {
      */
     public void endAt(UnaryOperator<Position> lastFor) {
         ends = lastFor;
+    }
+
+    /**
+     * Limits the copy by its size too.
+     *
+     * @param lastFor maps the event with which the copy reaches that size to its highest id, as for {@link #endAt}
+     */
+    public void endAfter(long bytes, UnaryOperator<Position> lastFor) {
+        bytesLeft = bytes;
+        endsWhenLarge = lastFor;
     }
 
     /**
@@ -235,6 +250,7 @@ public final class ArchiveCopy {
         if (builder.countToLastEvent > 0) {
             totals = builder.totals;
             last = builder.last;
+            bytesLeft -= builder.bytesToLastEvent;
         }
         return new Part(
                 Blanking.of(builder.excerptsToLastEvent(), erasure),
@@ -279,6 +295,9 @@ public final class ArchiveCopy {
             } else {
                 // Split the block into events: blocks aren't wanted, or the copy begins inside this one.
                 excerpt.eachPart(event -> take(event, builder, counted));
+            }
+            if (builder.countToLastEvent > 0 && builder.bytesToLastEvent >= bytesLeft) {
+                through = Position.min(through, endsWhenLarge.apply(builder.last));
             }
             return builder.isLarge();
         });

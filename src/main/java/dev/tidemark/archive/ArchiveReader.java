@@ -51,11 +51,9 @@ public interface ArchiveReader {
      */
     List<Gap> removed();
 
-    /**
-     * True if the pruned files have moved to the tier. Only the tier's own markers then show which events have expired.
-     */
-    default boolean hasMovedFiles() {
-        return false;
+    /** The fate of the events in the pruned range of {@link #removed}. */
+    default Removal removal() {
+        return Removal.UNKNOWN;
     }
 
     /** The part of {@link #bytes} that is in the newest file, which is never pruned. */

@@ -69,6 +69,10 @@ public final class ArchiveRebuild implements AutoCloseable {
     /** The last position that the roll file of {@link #events} can hold. A later event begins a new slice. */
     private Position sliceEnd = Position.ZERO;
 
+    // The old archive's roll files that had the collected events, and the last appended ones.
+    private int oldFile = RollFiles.NONE;
+    private int appendedOldFile = RollFiles.NONE;
+
     /** The last event. */
     private Position last = Position.ZERO;
     /**
@@ -234,7 +238,8 @@ public final class ArchiveRebuild implements AutoCloseable {
             // clock chooses the file. So append the events so far, and then set the clock to that file's time.
             if (excerpt.cycle() != RollFiles.NONE) {
                 flush();
-                foldMs.accept(rollFiles.startMs(excerpt.cycle()));
+                oldFile = excerpt.cycle();
+                foldMs.accept(rollFiles.startMs(oldFile));
             }
         } else if (excerpt.hasEvents()) {
             event(excerpt);
@@ -273,6 +278,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         before.read(excerpt, 0);
         if (excerpt.isWaypoint()) {
             before.cycle = excerpt.cycle();
+            oldFile = excerpt.cycle();
         }
         last = before.last;
     }
@@ -307,7 +313,7 @@ public final class ArchiveRebuild implements AutoCloseable {
         });
         last = before.last;
         compared = before.last;
-        before.isMoved = needed.isAfter(Position.ZERO);
+        before.removal = Removal.of(needed.isAfter(Position.ZERO));
         try {
             Pruning.writeMarker(archive.path(), before);
         } catch (IOException e) {
@@ -456,8 +462,14 @@ public final class ArchiveRebuild implements AutoCloseable {
         if (!events.isEmpty()) {
             archive.append(record.erasure().forArchive(List.of(events.seal().slice())));
             events = builder();
+            appendedOldFile = oldFile;
             written = true;
         }
+    }
+
+    /** True if the old archive had the next events in the same roll file as the last ones. */
+    public boolean continuesOldFile() {
+        return oldFile != RollFiles.NONE && oldFile == appendedOldFile;
     }
 
     private void missing(int stripe, OrdinalRange ordinals, boolean lost, Position after, Position through) {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * {"through":"…-4","events":5,"next":"…-5","stamp":1764440000123,"singles":{"…-9":1764440000456},"swept":0,"since":1764440000123}
  * </pre>
  *
- * If age limits have raised the horizon, it also has {@code "aged":{"requested":"…-1","by_event_age":"…-1","singles":["…-3"]}}. An older
- * server drops that, and all erasures then count as requested.
+ * If age limits have raised the horizon, or a request has named pruned events, it also has {@code "aged":{"requested":"…-1","by_event_age":"…-1","singles":["…-3"]}}. An older
+ * server drops that, and exactly the erasures then count as requested.
  */
 final class ErasureText {
     private ErasureText() {}
@@ -37,7 +37,7 @@ final class ErasureText {
                 .put("swept", erasure.swept())
                 .put("since", erasure.sinceMs());
         Aged aged = erasure.aged();
-        if (aged.requested().isBefore(horizon.last())) {
+        if (!aged.equals(Aged.noneBelow(horizon.last()))) {
             json.put(
                     "aged",
                     new JsonObject()

@@ -141,7 +141,7 @@ public final class RecordText {
                     "losses",
                     new JsonArray(record.losses().stream().map(RecordText::json).toList()));
         }
-        if (!record.erasure().isEmpty()) {
+        if (record.erasure().needsRecord()) {
             json.put(ERASURE, ErasureText.json(record.erasure()));
         }
         return record.revision() == 0 ? json : json.put("revision", record.revision());

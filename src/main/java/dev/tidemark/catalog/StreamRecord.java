@@ -291,7 +291,7 @@ public record StreamRecord(
         if (id.name().isOfCheckpoints()) {
             return StoredFormat.COLLECTIONS;
         }
-        if (!erasure.isEmpty()) {
+        if (erasure.needsRecord()) {
             return Math.max(StoredFormat.ERASURES, eventsFormat);
         }
         int least = life != null ? StoredFormat.LIFETIMES : id.name().isJournal() ? StoredFormat.GROUPS : 1;

@@ -63,6 +63,11 @@ final class RestoreCommand implements Callable<Integer> {
             description = "Drop archive_max_age and event_max_age, and restore the events that these have removed.")
     private boolean dropsAgeLimits;
 
+    @Option(
+            names = "--no-size-limits",
+            description = "Drop archive_max_bytes, so that the server keeps all restored events.")
+    private boolean dropsSizeLimits;
+
     private int streams;
     private boolean hasQueue;
 
@@ -85,7 +90,11 @@ final class RestoreCommand implements Callable<Integer> {
             ObjectStore store =
                     UndeletedView.of(StoreUrl.store(backup), withDeleted, System.currentTimeMillis(), terminal::note);
             OfflineRestore.Outcome outcome = OfflineRestore.run(
-                    store, data, new OfflineRestore.Options(acceptsLoss, dropsAgeLimits), this::report, terminal::note);
+                    store,
+                    data,
+                    new OfflineRestore.Options(acceptsLoss, dropsAgeLimits, dropsSizeLimits),
+                    this::report,
+                    terminal::note);
             if (acceptsLoss) {
                 OfflineRestore.renewLifetimes(data, System.currentTimeMillis());
             }

@@ -6,6 +6,7 @@ import dev.tidemark.event.Erasure;
 import dev.tidemark.event.ReservedType;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
@@ -15,6 +16,7 @@ import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.read.PositionRange;
 import dev.tidemark.read.ReadRequest;
+import dev.tidemark.read.Seam;
 import dev.tidemark.read.View;
 import io.vertx.core.Future;
 import java.lang.annotation.Target;
@@ -90,11 +92,23 @@ public final class ErasureRecorder implements EraseCalls {
     @Override
     public Future<Void> eraseThrough(StreamId id, Position bound) {
         return raiseHorizon(id, bound, Aged.Cause.REQUEST)
-                .compose(raised -> of(id, stream -> markRequested(stream, erasure -> erasure.requestedThrough(bound))))
+                .compose(raised -> of(id, stream -> {
+                    Position missing = missingThrough(stream, bound);
+                    return markRequested(stream, erasure -> erasure.requestedThrough(bound, missing));
+                }))
                 .compose(marked -> uploadRecord(id));
     }
 
-    /** Records a request for events that are erased already. If only an age limit has erased them, a restore could bring them back. */
+    /** The end of the pruned or lost ranges that begin below a bound. A backup may still have their events. */
+    private Position missingThrough(KeeperStream stream, Position bound) {
+        Seam seam = ports.reads().knownSeam(stream);
+        return seam.losses().stream()
+                .filter(loss -> loss.from().isBefore(bound) && !loss.to().isAfter(seam.watermark()))
+                .map(Gap::to)
+                .reduce(ports.reads().prunedThrough(stream), Position::max);
+    }
+
+    /** Records a request for events that are gone already. If only a limit has removed them, a restore could bring them back. */
     private Future<Void> markRequested(KeeperStream stream, UnaryOperator<Erasure> change) {
         return change.apply(stream.erasure()).equals(stream.erasure())
                 ? Future.succeededFuture()
@@ -164,9 +178,18 @@ public final class ErasureRecorder implements EraseCalls {
     public Future<Void> eraseEvent(StreamId id, Position event) {
         return addSingle(id, event)
                 .recover(failure -> failure instanceof Problem gone && gone.kind() == Problem.Kind.EXPIRED
-                        ? unlessBlank(id, event, gone)
+                        ? markIfPruned(id, event).compose(marked -> unlessBlank(id, event, gone))
                         : Future.failedFuture(failure))
                 .compose(added -> uploadRecord(id));
+    }
+
+    private Future<Void> markIfPruned(StreamId id, Position event) {
+        return of(
+                id,
+                stream -> event.isAfter(ports.reads().prunedThrough(stream))
+                        ? Future.succeededFuture()
+                        : markRequested(stream, erasure -> erasure.requested(event))
+                                .compose(marked -> uploadRecord(id)));
     }
 
     /**

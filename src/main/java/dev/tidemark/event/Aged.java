@@ -15,6 +15,9 @@ import java.util.TreeSet;
  *           requested          byEventAge              horizon
  * </pre>
  *
+ * <p>A request may also name events that retention has pruned. The server has nothing to hide then, and so no horizon
+ * for them. Such requests lie above the horizon, and become erasures in a restore.
+ *
  * @param singles requested erasures of single events above {@code requested}
  */
 public record Aged(Position requested, Position byEventAge, NavigableSet<Position> singles) {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * @param proofs in a collection, the cursors in its sources that these events had. Without them, a restore would copy the events again
  * @param swept no file has the payloads of the erasures up to this stamp
  * @param sinceMs stamp of the oldest erasure that isn't swept, or an earlier one; 0 if there is none
- * @param aged the part below the horizon that only age limits have erased
+ * @param aged the requests that a restore must honour, beside the events that only limits have removed
  */
 public record Erasure(
         Horizon horizon,
@@ -56,6 +56,11 @@ public record Erasure(
 
     public boolean isEmpty() {
         return horizon.stamp == 0 && singles.isEmpty();
+    }
+
+    /** False if nothing was erased, and nobody has asked to erase pruned events. */
+    public boolean needsRecord() {
+        return !isEmpty() || !aged.equals(NONE.aged);
     }
 
     public boolean isSwept() {
@@ -110,9 +115,18 @@ public record Erasure(
                 : this;
     }
 
-    /** Records a request to erase all events up to a position, as far as an age limit has erased them already. */
-    public Erasure requestedThrough(Position bound) {
-        return with(aged.through(Position.min(bound, through()), Aged.Cause.REQUEST));
+    /**
+     * Records a request to erase all events up to a position, as far as they are gone already.
+     *
+     * @param missingThrough the stream has no event between the horizon and the lower of the two positions, and gets none
+     */
+    public Erasure requestedThrough(Position bound, Position missingThrough) {
+        return with(aged.through(Position.min(bound, Position.max(through(), missingThrough)), Aged.Cause.REQUEST));
+    }
+
+    /** Records a request to erase one event that is pruned, or lies below the horizon. */
+    public Erasure requested(Position event) {
+        return with(aged.with(List.of(event)));
     }
 
     /** The same erasures, of which a restore may undo those of {@code event_max_age} too. */
@@ -135,7 +149,7 @@ public record Erasure(
 
     public Erasure with(Position event, long nowMs) {
         if (covers(event)) {
-            return event.isAfter(through()) ? this : with(aged.with(List.of(event)));
+            return event.isAfter(through()) ? this : requested(event);
         }
         long stamp = Math.max(nowMs, stamp() + 1);
         NavigableMap<Position, Long> more = new TreeMap<>(singles);

@@ -529,6 +529,11 @@ public final class StreamReads implements Reads, Audits.Port {
         return source(stream).eventsThrough(event);
     }
 
+    /** The position up to which events were removed on purpose, without I/O. Any thread. */
+    public Position prunedThrough(LiveStream stream) {
+        return source(stream).prunedThrough();
+    }
+
     /** Computes the seam from the values in memory, without I/O. Any thread. */
     public Seam knownSeam(LiveStream stream) {
         return seams.of(source(stream));

@@ -1,5 +1,6 @@
 package dev.tidemark.retention;
 
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
@@ -117,10 +118,11 @@ final class PruneRound {
         StreamSettings settings = stream.settings();
         Position watermark = folds.status(stream).watermark();
         Position cut = stream.archiveCut().files();
-        Position expired =
-                Position.max(before(settings.archiveMaxAgeMs()), cut.equals(Position.ZERO) ? cut : cut.next());
+        Position expired = Position.max(
+                RetentionRules.before(settings.archiveMaxAgeMs(), clock.retentionMs()),
+                cut.equals(Position.ZERO) ? cut : cut.next());
         Position copied = Position.min(
-                before(tier.localMaxAgeMs(stream)),
+                RetentionRules.before(tier.localMaxAgeMs(stream), clock.retentionMs()),
                 tier.leavable().of(stream.id()).next());
         long ageMs = Math.min(settings.archiveMaxAgeMs(), tier.localMaxAgeMs(stream));
         Position prunable = prunable(stream);
@@ -144,10 +146,5 @@ final class PruneRound {
             lastChecks.put(stream.id(), new LastCheck(stream, settings, watermark, prunable, cut, nextMs));
             next(due);
         });
-    }
-
-    /** The first position that isn't older than an age; {@link Position#ZERO} if everything is younger. */
-    private Position before(long ageMs) {
-        return ageMs < clock.retentionMs() ? new Position(clock.retentionMs() - ageMs, 0) : Position.ZERO;
     }
 }

@@ -28,6 +28,7 @@ import dev.tidemark.tier.NameList;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.LastRunFile;
 import dev.tidemark.tier.backup.Restore;
+import dev.tidemark.tier.backup.RestoredLimits;
 import dev.tidemark.tier.backup.UnfinishedRunFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ public final class OfflineRestore {
             Consumer<Restore.Restored> report,
             Consumer<String> notes)
             throws IOException {
-        return run(backup, directory, new Options(acceptsLoss, false), report, notes).leftOut;
+        return run(backup, directory, new Options(acceptsLoss, false, false), report, notes).leftOut;
     }
 
     /**
@@ -96,8 +97,9 @@ public final class OfflineRestore {
      *
      * @param acceptsLoss true if the server is to mark no gap where the backup ends
      * @param dropsAgeLimits true if the streams lose their age limits, and get back the events that these have erased
+     * @param dropsSizeLimits true if the streams lose {@code archive_max_bytes}
      */
-    public record Options(boolean acceptsLoss, boolean dropsAgeLimits) {}
+    public record Options(boolean acceptsLoss, boolean dropsAgeLimits, boolean dropsSizeLimits) {}
 
     /**
      * The faults that belong to no restored stream.
@@ -126,7 +128,11 @@ public final class OfflineRestore {
             if (options.dropsAgeLimits) {
                 restore.dropAgeLimits();
             }
+            if (options.dropsSizeLimits) {
+                restore.dropSizeLimits();
+            }
             data.fillArchive(restore::run);
+            RestoredLimits.warnings(data.archive(), Clock.system().wallMs()).forEach(notes);
             RestoredLastRun.write(data, LastRunFile.read(backup));
             if (options.acceptsLoss && restore.lacksList()) {
                 notes.accept("--accept-loss has no effect, because any stream may lack its end");

@@ -1,6 +1,7 @@
 package dev.tidemark.spread;
 
 import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.Membership;
@@ -10,7 +11,6 @@ import dev.tidemark.stream.ArchiveCut;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
 public final class SpreadPruning {
     /** Interval of {@link #run}. */
     public static final long ROUND_MS = 3_000;
+
+    /** More than a segment has. The head must also know the segment of each member that reaches across the cut. */
+    private static final long SEGMENT_BYTES = 64 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(SpreadPruning.class);
 
@@ -60,10 +63,13 @@ public final class SpreadPruning {
             if (fileBytes <= 0 && segmentBytes <= 0) {
                 return Future.succeededFuture();
             }
-            return sizes(stream, fileBytes, segmentBytes).compose(sizes -> {
-                Position segments = cut(each(sizes, Sizes::segments), limit, segmentBytes);
-                Position files = Position.max(segments, cut(each(sizes, Sizes::files), limit, fileBytes));
-                return sendCut(stream, new ArchiveCut(limit, files, segments));
+            long namedBytes = segmentBytes <= 0 ? 0 : segmentBytes + SEGMENT_BYTES;
+            return sizes(stream, fileBytes, namedBytes).compose(sizes -> {
+                RetentionRules rules = new RetentionRules(limit, Position.ZERO);
+                // Members have a file for each day or hour.
+                Position files = rules.cut(each(sizes, Sizes::files), fileBytes, Position.MAX);
+                Position segments = rules.cut(each(sizes, Sizes::segments), namedBytes, files);
+                return sendCut(stream, new ArchiveCut(limit, Position.max(files, segments), segments));
             });
         });
     }
@@ -90,20 +96,5 @@ public final class SpreadPruning {
 
     static long excess(List<ArchiveSize> members, long limit) {
         return members.stream().mapToLong(ArchiveSize::bytes).sum() - limit;
-    }
-
-    /**
-     * The lowest position that brings the members within a limit if all remove their pieces up to there, as far as they can.
-     *
-     * @param askedBytes the members have named pieces for this many bytes. Later pieces aren't known, so no more is freed
-     */
-    static Position cut(List<ArchiveSize> members, long limit, long askedBytes) {
-        List<ArchiveSize.Piece> pieces = members.stream()
-                .flatMap(member -> member.oldest().stream())
-                .sorted(Comparator.comparing(ArchiveSize.Piece::through))
-                .toList();
-        List<ArchiveSize.Piece> gone = ArchiveSize.of(0, pieces, Math.min(askedBytes, excess(members, limit)))
-                .oldest();
-        return gone.isEmpty() ? Position.ZERO : gone.get(gone.size() - 1).through();
     }
 }

@@ -45,7 +45,7 @@ class AgedTest {
                     requested.add(event);
                 } else if (cause == Aged.Cause.REQUEST) {
                     erasure = erasure.raised(at(event), event, at(event + 1), step + 1)
-                            .requestedThrough(at(event));
+                            .requestedThrough(at(event), Position.ZERO);
                     IntStream.rangeClosed(1, event).forEach(requested::add);
                 } else if (at(event).isAfter(erasure.through())) {
                     erasure = erasure.raised(at(event), event, at(event + 1), step + 1, cause);

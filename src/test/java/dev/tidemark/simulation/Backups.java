@@ -177,7 +177,10 @@ final class Backups {
         if (note.contains(HOLE)) {
             world.note("holes in backups");
             holes.add(name);
-            world.check(name.equals(StreamKind.AGING.stream.value()), "without a cause, %s", note);
+            world.check(
+                    name.equals(StreamKind.AGING.stream.value()) || name.equals(LimitedClient.NAME.value()),
+                    "without a cause, %s",
+                    note);
         } else if (note.contains(BRANCHED)) {
             world.note("backups of a branched history");
             world.check(model.hasLostData() || wasReplaced, "without a cause, %s", note);

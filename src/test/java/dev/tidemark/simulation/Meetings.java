@@ -36,6 +36,7 @@ final class Meetings {
         groups = groups: .*
         collections = reads of collections
         headers = events with headers
+        size limits = imports|(early|late) size limits|reads of a stream that its size has pruned
         lifetimes = renewals|refused: FINISHED
         restores = restores of a .*|backups that were restored and read
         restores of deleted streams = deleted streams that were restored

@@ -49,6 +49,7 @@ final class ShardSimulation implements BackupTraffic.Others {
     private final Backups backups;
     private final List<CollectionClient> collections;
     private final Erasers erasers;
+    private final LimitedClient limited;
     private final Races races;
     private final UnevenMembers unevenMembers;
     private final BackupTraffic backupTraffic;
@@ -74,6 +75,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 .map(prefix -> new CollectionClient(world, site, model, prefix))
                 .toList();
         erasers = new Erasers(world, site, model);
+        limited = new LimitedClient(world, site, model);
         races = new Races(world, site, faults, new Traffic(model, writers, readers), erasers);
         unevenMembers = new UnevenMembers(world, site, model, writers, readers);
         backupTraffic = new BackupTraffic(world, site, model, writers, races, erasers, backups, this);
@@ -99,6 +101,9 @@ final class ShardSimulation implements BackupTraffic.Others {
                 }
                 if (world.oneIn(3)) {
                     erasers.any().use();
+                }
+                if (i == 0 || world.oneIn(10)) {
+                    limited.use();
                 }
                 pause(world.random.nextInt(world.oneIn(3) ? 100 : 5));
                 races.oneIn(STEPS / 4);
@@ -134,6 +139,7 @@ final class ShardSimulation implements BackupTraffic.Others {
                 streams().forEach(readers::read);
             }
             readEverything();
+            limited.outgrow();
             // The backup's older segments then have the payloads of the last erasures.
             var unused = backups.run(false, BackupRequests.NOTHING);
             erasers.settle();
@@ -141,9 +147,14 @@ final class ShardSimulation implements BackupTraffic.Others {
             collections.forEach(CollectionClient::end);
             if (plan.inCluster()) {
                 operator.checkPlacement();
-                operator.checkStreams(streams(), erasers.names().toArray(StreamName[]::new));
+                operator.checkStreams(
+                        streams(),
+                        Stream.concat(erasers.names().stream(), Stream.of(LimitedClient.NAME))
+                                .toArray(StreamName[]::new));
             }
             recover();
+            var unusedKept = limited.checkKept();
+            limited.delete();
             erasers.delete();
             // Restores them as deleted streams.
             backups.complete();

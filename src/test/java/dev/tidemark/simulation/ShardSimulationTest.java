@@ -114,6 +114,10 @@ class ShardSimulationTest {
                 "due jobs",
                 "delayed jobs",
                 "postponed jobs",
+                "imports",
+                "early size limits",
+                "late size limits",
+                "reads of a stream that its size has pruned",
                 "gaps that were read again",
                 "gaps: LOST"));
         Map<String, Long> counts = new TreeMap<>();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.ArchiveSize.Piece;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +46,7 @@ class SpreadPruningTest {
     /** The head's two rounds, to which different members may answer. */
     private static Position cut(List<List<Piece>> first, List<List<Piece>> second, long limit) {
         long excess = SpreadPruning.excess(answers(first, 0), limit);
-        return SpreadPruning.cut(answers(second, excess), limit, excess);
+        return new RetentionRules(limit, Position.ZERO).cut(answers(second, excess), excess, Position.MAX);
     }
 
     /** Removes the oldest file of the whole stream, one after the other. */

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.format;
 
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
@@ -34,8 +35,8 @@ public final class ArchiveTotals {
     public int fileBefore = RollFiles.NONE;
     /** Number of events since the last waypoint. An excerpt without events counts as one. */
     public long sinceWaypoint;
-    /** Only in the marker of a pruning: true if these events have moved to the tier, and haven't expired. */
-    public boolean isMoved;
+    /** Only in the marker of a pruning: the fate of these events. */
+    public Removal removal = Removal.UNKNOWN;
 
     /** The range of the archive that must be read to restore the requests of producers. */
     public final ProducerBounds producers = new ProducerBounds();

@@ -14,6 +14,7 @@ import dev.tidemark.archive.store.Splice;
 import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -259,7 +260,7 @@ public final class Moves {
         }
         long bytes = summary.parts().bytes() + (folder == null ? 0 : folder.bytes());
         // Don't move yet if neither age nor size calls for pruning, or if a move would forget a loss.
-        if ((!oldestEnds.isBefore(olderThan) && bytes <= bytesMax) || hasUnstoredLoss(summary, record)) {
+        if (!new RetentionRules(bytesMax, olderThan).mayRemove(oldestEnds, bytes) || hasUnstoredLoss(summary, record)) {
             return oldestEnds;
         }
         // Keep the stream young if it qualifies (see the class comment), and otherwise make it direct.

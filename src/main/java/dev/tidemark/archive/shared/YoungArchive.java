@@ -8,6 +8,7 @@ import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StreamCheck;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
@@ -277,8 +278,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     }
 
     @Override
-    public boolean hasMovedFiles() {
-        return ofFolder(ArchiveReader::hasMovedFiles, false);
+    public Removal removal() {
+        return ofFolder(ArchiveReader::removal, Removal.UNKNOWN);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.store;
 
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
@@ -72,7 +73,7 @@ public final class CleanClose {
                 .put("counts", counts)
                 .put("producers_from", end.producers.from().entryId())
                 .put("producers_through", end.producers.through().entryId());
-        return (end.isMoved ? json.put("moved", true) : json).encode();
+        return (end.removal == Removal.UNKNOWN ? json : json.put("moved", end.removal == Removal.MOVED)).encode();
     }
 
     /** Reads the marker; null if there is none that can be trusted. */
@@ -111,7 +112,7 @@ public final class CleanClose {
         end.earlierBytes = json.getLong("earlier_bytes", 0L);
         end.fileBefore = json.getInteger("file_before", RollFiles.NONE);
         end.sinceWaypoint = json.getLong("since_waypoint", 0L);
-        end.isMoved = json.getBoolean("moved", false);
+        end.removal = json.containsKey("moved") ? Removal.of(json.getBoolean("moved")) : Removal.UNKNOWN;
         Map<Integer, StripeCount> stripes = new TreeMap<>();
         JsonObject counts = json.getJsonObject("counts", new JsonObject());
         for (Map.Entry<String, Object> stripe : json.getJsonObject("ordinals", new JsonObject())) {

@@ -1,6 +1,7 @@
 package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.Beginning;
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
@@ -26,15 +27,15 @@ import java.util.List;
  * @param earliest oldest event that still exists; {@link Position#ZERO} if there is none
  * @param removed the gaps before that event: first the pruned range, then the lost one; empty if no file is missing
  *     there
- * @param areMoved true if the pruned files have moved to the tier, and haven't expired
+ * @param removal the fate of the pruned files' events
  */
-record MissingFiles(long events, long bytes, long lostEvents, Position earliest, List<Gap> removed, boolean areMoved) {
-    static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of(), false);
+record MissingFiles(long events, long bytes, long lostEvents, Position earliest, List<Gap> removed, Removal removal) {
+    static final MissingFiles NONE = new MissingFiles(0, 0, 0, Position.ZERO, List.of(), Removal.UNKNOWN);
 
     /** The missing events of an archive without files. */
     static MissingFiles all(ArchiveTotals pruned) {
         return new MissingFiles(
-                pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned), pruned.isMoved);
+                pruned.events, pruned.earlierBytes, 0, Position.ZERO, removed(pruned, pruned), pruned.removal);
     }
 
     /**
@@ -66,7 +67,7 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
                 // 3. Nothing is missing. But a sweep may have shrunk the previous file since this waypoint recorded its
                 // size.
                 if (file == first) {
-                    missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned), pruned.isMoved)
+                    missing = new MissingFiles(0, 0, 0, Position.ZERO, removed(before, pruned), pruned.removal)
                             .and(new ArchiveTotals(), before, pruned);
                 } else if (before.fileBefore != lease.cycle(file - 1)) {
                     missing = missing.and(totals(lease, file - 1), before, pruned);
@@ -106,17 +107,17 @@ record MissingFiles(long events, long bytes, long lostEvents, Position earliest,
                 lostEvents + Math.max(0, next.sum(StripeCount::events) - accounted),
                 earliest,
                 removed,
-                areMoved);
+                removal);
     }
 
     /** Adds bytes that the totals count, but that a sweep has freed. */
     private MissingFiles freed(long more) {
-        return new MissingFiles(events, bytes + more, lostEvents, earliest, removed, areMoved);
+        return new MissingFiles(events, bytes + more, lostEvents, earliest, removed, removal);
     }
 
     /** This with another oldest event. */
     MissingFiles from(Position first) {
-        return new MissingFiles(events, bytes, lostEvents, first, removed, areMoved);
+        return new MissingFiles(events, bytes, lostEvents, first, removed, removal);
     }
 
     /** The first event of a file; {@link Position#ZERO} if it has none that can be read. */

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.store;
 
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.DiskUse;
@@ -10,6 +11,7 @@ import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.archive.queue.ExcerptReader;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.event.ArchiveSize;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,7 +22,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes an archive's oldest roll files, when they exceed the stream's limit of age or size. The newest file always
+ * Removes an archive's oldest roll files, as far as the {@link RetentionRules} say. The newest file always
  * stays. {@link #find} chooses the files, and returns the plan as an object of this class. {@link #run} then has three
  * steps:
  *
@@ -99,8 +101,6 @@ public final class Pruning {
      * Finds the files to remove.
      *
      * @param rule determines the age of a file's events
-     * @param olderThan a file is removed if all its events are older than this
-     * @param bytesMax files are removed until at most this many bytes remain; a large long file may stay longer
      * @param keptMs a file always stays if it has events within this many milliseconds before W; 0 for no such rule
      * @param through a file always stays if it has a later event
      * @param moves true if the files up to an event move to the tier, and don't expire
@@ -108,8 +108,7 @@ public final class Pruning {
     static Pruning find(
             ReaderLease lease,
             RollRule rule,
-            Position olderThan,
-            long bytesMax,
+            RetentionRules limits,
             long keptMs,
             Position through,
             Predicate<Position> moves) {
@@ -137,20 +136,15 @@ public final class Pruning {
                 // `ends` is the number of bytes that the candidates hold, and `rest` is the archive's size without
                 // them. The waypoints give `ends` as it was when the files were written. But a sweep may have shrunk a
                 // long file since. So if the archive is too large, lease.end() measures a single candidate.
-                long ends = first == file - 1 && left > bytesMax
+                long ends = first == file - 1 && left > limits.bytesMax()
                         ? lease.end(first, rule, start, before)
                         : before.earlierBytes - start.earlierBytes;
                 long rest = left - DiskUse.ofFiles(ends, file - first);
-                // A long file from before the size limit was set may hold most of the history. With a limit of 100 MB,
-                // removing a long file of 90 MB would leave almost nothing. So a long file above a tenth of the limit
-                // stays until the other files fill nine tenths. Until then, `isEarly` is true.
-                boolean isEarly = rule.isLong(lease.cycle(file - 1), before.last)
-                        && ends - RollFileHeader.FIRST_EXCERPT_AT > bytesMax / 10
-                        && rest < bytesMax / 10 * 9;
-                boolean tooLarge = left > bytesMax && !isEarly;
-                // The candidates stay, and with them all later files, if neither the size limit nor the age limit
-                // requires their removal. They also stay if keptMs or `through` protects them.
-                if (!(tooLarge || newest.isBefore(olderThan))
+                long longBytes =
+                        rule.isLong(lease.cycle(file - 1), before.last) ? ends - RollFileHeader.FIRST_EXCERPT_AT : 0;
+                // The candidates stay, and with them all later files, if the limits don't require their removal. They
+                // also stay if keptMs or `through` protects them.
+                if (!limits.removes(new RetentionRules.Oldest(newest, longBytes, rest), left)
                         || !newest.isBefore(keepFrom)
                         || before.last.isAfter(through)) {
                     next = newest;
@@ -163,7 +157,7 @@ public final class Pruning {
             start = before;
         }
         if (cut != null) {
-            cut.isMoved = moves.test(cut.last);
+            cut.removal = Removal.of(moves.test(cut.last));
         }
         return new Pruning(
                 cut,
@@ -242,6 +236,11 @@ public final class Pruning {
     /** The last event that is pruned; {@link Position#ZERO} if all files stay. */
     Position through() {
         return cut == null ? Position.ZERO : cut.last;
+    }
+
+    /** Number of the events whose files are gone after this pruning; 0 if all files stay. */
+    long eventsGone() {
+        return missing.events();
     }
 
     /** Time of the last event in the oldest file that stays; {@link Position#MAX} if that is the newest file. */

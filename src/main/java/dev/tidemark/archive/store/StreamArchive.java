@@ -8,6 +8,7 @@ import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.ArchivedOrdinals;
 import dev.tidemark.archive.LongFiles;
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.check.ArchiveCheck;
@@ -22,6 +23,7 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ArchiveFolder;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Sieve;
@@ -191,8 +193,8 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
     }
 
     @Override
-    public boolean hasMovedFiles() {
-        return view.missing().areMoved();
+    public Removal removal() {
+        return view.missing().removal();
     }
 
     @Override
@@ -687,7 +689,12 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
             }
             Position end = verify();
             Pruning pruning = files.read(lease -> Pruning.find(
-                    lease, folder.rule(), olderThan, bytesMax, keptMs, through, last -> archive.moves(id(), last)));
+                    lease,
+                    folder.rule(),
+                    new RetentionRules(bytesMax, olderThan),
+                    keptMs,
+                    through,
+                    last -> archive.moves(id(), last)));
             // A start restores the producers' requests from the last checkpoint and the events after it. If this range
             // begins in a file that is about to be pruned, first write and publish a new checkpoint at the archive's
             // end. That write leads to free space, so it may use a part of the disk's reserve.
@@ -705,6 +712,15 @@ public final class StreamArchive implements ArchiveAppender, ArchiveCopy.Source 
         } finally {
             writing.unlock();
         }
+    }
+
+    /** Number of the events that a pruning would remove now. The call blocks. */
+    public long eventsBeyond(RetentionRules limits) {
+        long gone = read(
+                () -> 0L,
+                lease -> Pruning.find(lease, folder.rule(), limits, 0, Position.MAX, last -> false)
+                        .eventsGone());
+        return Math.max(0, gone - view.missing().events());
     }
 
     /** True if reads have found new damage since the last call of {@link #takeHoles}. */

@@ -1,5 +1,6 @@
 package dev.tidemark.event.settings;
 
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 
@@ -41,7 +42,9 @@ public record FileBounds(long bytes, long days) {
                 || stream.name().isHidden();
         return isDaily
                 ? DAILY
-                : new FileBounds(Math.min(fileBytes, settings.archiveMaxBytes() / 10), Math.min(days, DAYS_MAX));
+                : new FileBounds(
+                        Math.min(fileBytes, RetentionRules.longBytesMax(settings.archiveMaxBytes())),
+                        Math.min(days, DAYS_MAX));
     }
 
     public boolean allowsLongFiles() {

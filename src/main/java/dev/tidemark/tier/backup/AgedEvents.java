@@ -2,6 +2,7 @@ package dev.tidemark.tier.backup;
 
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.ArchivePage;
 import dev.tidemark.archive.CopiedBlocks;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.catalog.StreamRecord;
@@ -23,7 +24,7 @@ import java.util.Objects;
 /**
  * Lets a restore bring back the events that only an age limit has erased. {@code archive_max_age} usually removes whole
  * files, which a backup keeps. In a long file it raises the horizon instead, and that must not hide the backup's events.
- * Calls block.
+ * Pruned events whose erasure somebody has requested stay hidden. Calls block.
  */
 final class AgedEvents {
     private static final int PAGE_EVENTS = 1_000;
@@ -45,35 +46,64 @@ final class AgedEvents {
         return record.withSettings(settings).with(record.erasure().withoutEventAge());
     }
 
-    /**
-     * A backup's record with its horizon just before the oldest aged event whose payload the backup has. Events that
-     * were copied after their erasure are blanks, and stay hidden if no payload precedes them.
-     */
+    /** A backup's record with the erasures that a restore must honour, and no others. */
     static StreamRecord shown(StreamRecord record, SegmentChain segments, ObjectStore store) throws IOException {
-        Erasure erasure = record.erasure();
-        Position last = erasure.aged().byEventAge();
-        if (!last.isBefore(erasure.through()) || segments.isEmpty()) {
+        if (segments.isEmpty() || !record.erasure().needsRecord()) {
             return record;
         }
         SegmentBlocks blocks = new SegmentBlocks(segments, new SegmentCache(store, CACHE_BYTES));
         CopiedPages pages = new CopiedPages(blocks, record.id().generation(), -1, segments.through());
         try {
-            for (int count = 1; count > 0; ) {
-                Chunk events = pages.read(last, erasure.through(), PAGE_EVENTS, PAGE_BYTES, null)
-                        .events();
-                count = events.count();
-                for (int i = 0; i < count; i++) {
-                    Position event = events.position(i);
-                    if (!ReservedType.isErased(events.type(i))) {
-                        return record.with(erasure.lowered(last, eventsThrough(event, blocks) - 1, event));
-                    }
-                    last = event;
-                }
-            }
+            return record.with(
+                    withRequests(lowered(record.erasure(), pages, blocks), pages, blocks, record.createdMs()));
         } catch (ArchiveException e) {
             throw new IOException(e.getMessage(), e);
         }
-        return record;
+    }
+
+    /**
+     * Lowers the horizon to just before the oldest aged event whose payload the backup has. Events that were copied
+     * after their erasure are blanks, and stay hidden if no payload precedes them.
+     */
+    private static Erasure lowered(Erasure erasure, CopiedPages pages, SegmentBlocks blocks) {
+        Position last = erasure.aged().byEventAge();
+        for (int count = 1; count > 0 && last.isBefore(erasure.through()); ) {
+            Chunk events = pages.read(last, erasure.through(), PAGE_EVENTS, PAGE_BYTES, null)
+                    .events();
+            count = events.count();
+            for (int i = 0; i < count; i++) {
+                Position event = events.position(i);
+                if (!ReservedType.isErased(events.type(i))) {
+                    return erasure.lowered(last, eventsThrough(event, blocks) - 1, event);
+                }
+                last = event;
+            }
+        }
+        return erasure;
+    }
+
+    /** Turns the requests for pruned events into erasures, with stamps from {@code fromMs} on. */
+    private static Erasure withRequests(Erasure erasure, CopiedPages pages, SegmentBlocks blocks, long fromMs) {
+        Erasure all = erasure;
+        Position requested = erasure.aged().requested();
+        if (requested.isAfter(erasure.through())) {
+            ArchivePage before =
+                    pages.readReverse(requested.next(), erasure.through().next(), 1, 1, null);
+            Position found = before.events().count() == 0
+                    ? Position.ZERO
+                    : before.events().last();
+            Chunk after = pages.read(requested, Position.MAX, 1, 1, null).events();
+            Position next = after.count() == 0 ? Position.ZERO : after.position(0);
+            long events = after.count() > 0
+                    ? eventsThrough(next, blocks) - 1
+                    : found.equals(Position.ZERO) ? erasure.horizon().events() : eventsThrough(found, blocks);
+            // The horizon also covers the events that were pruned before a run could copy them.
+            all = erasure.raised(before.gaps().isEmpty() ? found : requested, events, next, fromMs);
+        }
+        for (Position event : erasure.aged().singles().tailSet(all.through(), false)) {
+            all = all.with(event, fromMs);
+        }
+        return all;
     }
 
     private static long eventsThrough(Position event, SegmentBlocks blocks) {

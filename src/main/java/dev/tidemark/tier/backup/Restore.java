@@ -17,6 +17,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.FileBounds;
 import dev.tidemark.event.settings.Membership;
 import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ParallelRequests;
@@ -101,7 +102,7 @@ public final class Restore {
     /** The store's content at the last listing. */
     private Inventory.Contents contents = new Inventory.Contents(List.of(), Map.of(), List.of(), List.of());
 
-    /** Keeps or drops the age limits of a record. */
+    /** Keeps or drops the limits of a record. */
     private UnaryOperator<StreamRecord> limits = UnaryOperator.identity();
 
     private final Consumer<Restored> report;
@@ -137,6 +138,9 @@ public final class Restore {
     private @Nullable Archive opened;
     /** The data directory whose archives get long files, which hold several days; null for one file a day. */
     private @Nullable DataDirectory longFilesIn;
+
+    /** The archives that are being written. */
+    private final Map<StreamId, ArchiveRebuild> writing = new ConcurrentHashMap<>();
 
     /**
      * A stream that was written.
@@ -198,7 +202,14 @@ public final class Restore {
 
     /** Makes the restore drop the streams' age limits, and bring back the events that {@code event_max_age} has erased. */
     public void dropAgeLimits() {
-        limits = AgedEvents::withoutLimits;
+        UnaryOperator<StreamRecord> others = limits;
+        limits = record -> AgedEvents.withoutLimits(others.apply(record));
+    }
+
+    /** Makes the restore drop each stream's {@code archive_max_bytes}. */
+    public void dropSizeLimits() {
+        UnaryOperator<StreamRecord> others = limits;
+        limits = record -> RestoredLimits.withoutSizeLimit(others.apply(record));
     }
 
     /** Adds records from elsewhere, such as a cluster's Redis, which replace damaged ones in the store. */
@@ -511,15 +522,22 @@ public final class Restore {
         longFilesIn = data;
     }
 
-    /** The limits of each stream's long files. They come from its own settings, and otherwise from the defaults. */
-    private static Function<StreamId, FileBounds> defaultBounds(List<BackedUpStream> streams) {
+    /**
+     * The limits of each stream's long files. They come from its own settings, and otherwise from the defaults. A size
+     * limit divides no file of the old archive: more files take more space, and would be pruned sooner than that one.
+     */
+    private Function<StreamId, FileBounds> defaultBounds(List<BackedUpStream> streams) {
         Map<StreamId, StreamRecord> records = new HashMap<>();
         streams.forEach(stream -> records.put(stream.record().id(), stream.record()));
-        return id -> FileBounds.of(
-                FileBounds.DEFAULT_BYTES,
-                id,
-                StreamSettings.DEFAULT.givingWayTo(
-                        Objects.requireNonNull(records.get(id)).settings()));
+        return id -> {
+            StreamSettings settings = StreamSettings.DEFAULT.givingWayTo(
+                    Objects.requireNonNull(records.get(id)).settings());
+            FileBounds bounds = FileBounds.of(FileBounds.DEFAULT_BYTES, id, settings);
+            ArchiveRebuild archive = writing.get(id);
+            return settings.archiveMaxBytes() != Units.NONE && archive != null && archive.continuesOldFile()
+                    ? new FileBounds(FileBounds.BYTES_MAX, bounds.days())
+                    : bounds;
+        };
     }
 
     /** Number of the streams of users, which excludes the journals and the shared queue. */
@@ -646,6 +664,7 @@ public final class Restore {
             throws IOException {
         List<String> damage = new ArrayList<>();
         boolean mayGoOnInQueue = hasQueue && !id.name().isShared();
+        writing.put(id, archive);
         try (archive) {
             // "at" is the position at which the next segment must begin. Pruned segments aren't missing, and neither
             // are the older ones that this restore skips.
@@ -663,6 +682,8 @@ public final class Restore {
             }
             archive.publish();
             return new Restored(id, archive.events(), archive.last(), archive.lost(), damage);
+        } finally {
+            writing.remove(id);
         }
     }
 

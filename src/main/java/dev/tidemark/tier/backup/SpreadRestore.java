@@ -48,7 +48,7 @@ final class SpreadRestore {
 
     /**
      * @param root the directory of the new archives
-     * @param limits keeps or drops the age limits of a member's record
+     * @param limits keeps or drops the limits of a member's record
      */
     SpreadRestore(ObjectStore store, Path root, Restore.BackedUpStream whole, UnaryOperator<StreamRecord> limits) {
         this.store = store;

@@ -1,9 +1,8 @@
 package dev.tidemark.tier.owner;
 
 import dev.tidemark.archive.FileRule;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
-import dev.tidemark.event.settings.StreamSettings;
-import dev.tidemark.event.settings.Units;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.Restore;
@@ -21,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which of a stream's segments its retention removes. One for each stream; one thread at a time.
  *
- * <p>The rule is that of the local disk, where retention removes whole roll files, oldest first, and keeps the newest
- * file. So the segments are grouped by the roll file of their last event, and each group goes or stays as a whole. The
- * tier can't just follow the local files, because a server that has started from the tier has only the newest events.
- * But no event is removed from the tier while the local disk has it.
+ * <p>The {@link RetentionRules} decide, as on the local disk. The tier can't just follow the local files, because a server
+ * that has started from the tier has only the newest events. But no event is removed from the tier while the local disk
+ * has it, and the segments of the newest day or hour stay. Each segment counts as long, because its name doesn't show its
+ * first event. Only the segments of a file that has expired on the disk go together, like that file.
  *
  * <p>Segments also go if all their events are erased, or if they lie below the stream's <i>cut</i>. That position is
  * decided elsewhere: by the head for the members of a spread stream, and by a compaction for the shared queue.
@@ -55,8 +54,9 @@ final class SegmentRetention {
      * Number of the oldest segments that are to be removed, or {@link #UNDECIDED}. Doesn't block.
      *
      * @param localBegin everything up to here is gone from the local disk
+     * @param localExpired retention is known to have removed the local files up to here
      */
-    int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin) {
+    int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin, Position localExpired) {
         // Journals and the shared queue have no limits. Their cut shows which segments are outdated.
         boolean isHidden = stream.id().name().isHidden();
         if (!isHidden
@@ -84,7 +84,7 @@ final class SegmentRetention {
         }
         // overLimits() sets this field if it needs a foot that isn't read yet. Its result is then discarded.
         unread = null;
-        int gone = isHidden ? free : overLimits(stream, segments, free);
+        int gone = isHidden ? free : overLimits(stream, segments, free, localExpired);
         // Segments with only erased events go too.
         while (gone < free && !segments.parts().get(gone).range().through().isAfter(stream.erased())) {
             gone++;
@@ -97,31 +97,34 @@ final class SegmentRetention {
      *
      * @param free the maximum number of segments that may be removed
      */
-    private int overLimits(TierUpload.Source stream, SegmentChain segments, int free) {
-        StreamSettings settings = stream.settings();
-        FileRule rule = new FileRule(settings.roll(), stream.id().generation());
+    private int overLimits(TierUpload.Source stream, SegmentChain segments, int free, Position localExpired) {
+        RetentionRules limits = RetentionRules.of(stream.settings(), clock.retentionMs());
+        FileRule rule = new FileRule(stream.settings().roll(), stream.id().generation());
         List<SegmentChain.Part> parts = segments.parts();
-        long oldestMs = settings.archiveMaxAgeMs() == Units.NONE ? 0 : clock.retentionMs() - settings.archiveMaxAgeMs();
         long bytes = segments.bytes();
         int gone = 0;
-        // Each iteration looks at the segments of one roll file, from "gone" up to "end", and removes all or none.
+        // Each iteration looks at the segments of one roll file, from "gone" up to "end".
         while (gone < free && unread == null) {
             int file = file(rule, parts, gone);
             int end = gone + 1;
             while (end < free && unread == null && file(rule, parts, end) <= file) {
                 end++;
             }
-            // They go if the copy is still too large, if the stream's cut covers the first of them, or if the file is
-            // too old.
-            boolean isOver = bytes > settings.ownArchiveMaxBytes()
-                    || !parts.get(gone).range().through().isAfter(stream.cut())
-                    || rule.newestMs(file, parts.get(end - 1).range().through()) < oldestMs;
-            // The segments of the newest roll file always stay.
-            if (!isOver || file >= file(rule, parts, parts.size() - 1)) {
+            if (file >= file(rule, parts, parts.size() - 1)) {
                 break;
             }
+            Position last = parts.get(end - 1).range().through();
+            Position newest = new Position(rule.newestMs(file, last), 0);
+            boolean goesAsFile = !last.isAfter(localExpired) && limits.mayRemove(newest, bytes);
             for (; gone < end; gone++) {
-                bytes -= parts.get(gone).object().bytes();
+                SegmentChain.Part part = parts.get(gone);
+                long size = part.object().bytes();
+                if (!goesAsFile
+                        && part.range().through().isAfter(stream.cut())
+                        && !limits.removes(new RetentionRules.Oldest(newest, size, bytes - size), bytes)) {
+                    return gone;
+                }
+                bytes -= size;
             }
         }
         return gone;

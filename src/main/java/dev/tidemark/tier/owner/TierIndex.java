@@ -3,6 +3,7 @@ package dev.tidemark.tier.owner;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.Removal;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.tier.StreamObjects;
@@ -41,15 +42,28 @@ final class TierIndex {
     /** True if no server has used the tier before. The operator has then given up the files in any earlier tier. */
     private volatile boolean isNew;
 
+    /** True if the data directory had events only in its tier when the tier was listed. */
+    private volatile boolean isNeeded;
+
     /** False until the tier was listed for the first time. Its content is unknown before that. */
     boolean isLoaded() {
         return loaded;
     }
 
-    void loaded(Map<StreamObjects, Copied> found, boolean isNewTier) {
+    void loaded(Map<StreamObjects, Copied> found, boolean isNewTier, boolean isTierNeeded) {
         isNew = isNewTier;
+        isNeeded = isTierNeeded;
         streams.putAll(found);
         loaded = true;
+    }
+
+    /**
+     * True if an archive's pruned files may have moved to the tier. If their marker doesn't say, they may have, unless
+     * the tier has nothing of the stream, and the directory has never needed it.
+     */
+    boolean mayHaveMoved(ArchiveReader local, SegmentChain segments) {
+        Removal removal = local.removal();
+        return removal == Removal.MOVED || (removal == Removal.UNKNOWN && (isNeeded || !segments.isEmpty()));
     }
 
     /**
@@ -58,7 +72,7 @@ final class TierIndex {
      */
     Beginning goneFrom(ArchiveReader local, SegmentChain segments) {
         Beginning onDisk = Beginning.of(local.removed());
-        return local.hasMovedFiles() && !isNew ? new Beginning(segments.skipped(), onDisk.missing()) : onDisk;
+        return mayHaveMoved(local, segments) && !isNew ? new Beginning(segments.skipped(), onDisk.missing()) : onDisk;
     }
 
     Copied of(StreamId stream) {

@@ -6,9 +6,11 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.FileRule;
+import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.Erasure;
+import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
@@ -240,7 +242,7 @@ class TierObjects {
             }
         }
         owner.outdated().forEach(deletions::soon);
-        index.loaded(copied, newest.isEmpty());
+        index.loaded(copied, newest.isEmpty(), Files.exists(needed));
     }
 
     /**
@@ -319,7 +321,7 @@ class TierObjects {
      */
     void reportMissingSegments(StreamId stream, ArchiveReader archive, Position erased) {
         SegmentChain segments = index.of(stream).segments();
-        Position begin = archive.hasMovedFiles() ? localBegin(archive) : Position.ZERO;
+        Position begin = index.mayHaveMoved(archive, segments) ? localBegin(archive) : Position.ZERO;
         boolean hasHole = begin.isAfter(erased)
                 && segments.holes().stream()
                         .anyMatch(hole ->
@@ -475,11 +477,17 @@ class TierObjects {
 
     /**
      * True if retention has removed local events that the tier lacks. Lost files don't count: the tier may have the
-     * only copy of their events. Nor do files that have moved to the tier.
+     * only copy of their events. Nor do files that may have moved to the tier.
      */
     static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
-        return !archive.hasMovedFiles()
-                && Beginning.of(archive.removed()).recorded().isAfter(copied);
+        return expiredThrough(archive).isAfter(copied);
+    }
+
+    /** The position up to which retention is known to have removed the local files. */
+    private static Position expiredThrough(ArchiveReader archive) {
+        // Read the range first: an expiry that follows covers it too.
+        Position recorded = Beginning.of(archive.removed()).recorded();
+        return archive.removal() == Removal.EXPIRED ? recorded : Position.ZERO;
     }
 
     /** The position up to which events are gone from the local disk; {@link Position#ZERO} if none are. */
@@ -561,14 +569,17 @@ class TierObjects {
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             // Erased events are uploaded as blanks.
             copy.blank(erasure);
+            FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
             if (settings.archiveMaxAgeMs() != Units.NONE) {
                 // A young stream's move to its folder, or an import, brings many days at once. End the segment early,
                 // so that old events needn't wait for new ones to expire.
-                FileRule files = new FileRule(settings.roll(), Objects.requireNonNull(objects.generation()));
                 copy.endAt(first -> files.idsTellTime()
                         ? files.endOfFile(spanEnd(first, settings, archive.fileBounds()))
                         : Position.MAX);
             }
+            // Like a long file, a segment takes later days only while it is small beside the size limit.
+            copy.endAfter(
+                    RetentionRules.longBytesMax(settings.archiveMaxBytes()) / settings.spread(), files::endOfFile);
             SegmentPacker packer = new SegmentPacker(copy, writer.epoch());
             try (OutputStream out = Files.newOutputStream(file)) {
                 for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
@@ -704,10 +715,9 @@ class TierObjects {
      * must be read first. Doesn't block.
      */
     int expired(TierUpload.Source source, SegmentRetention retention) {
+        ArchiveReader archive = source.archive().get();
         return retention.expired(
-                source,
-                index.of(source.id()).segments(),
-                localBegin(source.archive().get()));
+                source, index.of(source.id()).segments(), localBegin(archive), expiredThrough(archive));
     }
 
     /** Removes the segments that are {@link #expired}, and returns their bytes. */

@@ -20,9 +20,16 @@ public final class PastDays {
 
     private final long midnightMs = System.currentTimeMillis() / DAY_MS * DAY_MS;
     private final int eventsADay;
+    private final int numbers;
 
     public PastDays(int eventsADay) {
+        this(eventsADay, 8);
+    }
+
+    /** @param numbers the random numbers in an event, of which each takes about 5 bytes on disk */
+    public PastDays(int eventsADay, int numbers) {
         this.eventsADay = eventsADay;
+        this.numbers = numbers;
     }
 
     /** Archives the days from {@code from} days ago until {@code to} days ago, and returns the ids. */
@@ -36,7 +43,7 @@ public final class PastDays {
                         .toString();
                 ids.add(id);
                 lines.append("{\"id\":\"%s\",\"data\":%s}\n"
-                        .formatted(id, random.ints(8).boxed().toList()));
+                        .formatted(id, random.ints(numbers).boxed().toList()));
             }
         }
         Api.Answer imported = api.append(

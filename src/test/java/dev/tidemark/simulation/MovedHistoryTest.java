@@ -1,0 +1,131 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.event.settings.FileBounds.DAY_MS;
+import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.tier.StreamObjects;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A stream with {@code archive_max_bytes} keeps its history on a new disk, which has only the newest events. */
+class MovedHistoryTest {
+    private static final long LIMIT = 300 << 10;
+    private static final String QUICK = " fold_max_lag=1s tier.max_lag=1s";
+
+    static Stream<Arguments> owners() {
+        return Stream.of(
+                Arguments.of(SERVER_WITH_TIER, FOLDERS),
+                Arguments.of(SERVER_WITH_TIER, YOUNG),
+                Arguments.of(SERVER_WITH_TIER, FOLDERS + " archive.file_bytes=none"),
+                Arguments.of(CLUSTER, FOLDERS));
+    }
+
+    private static void move(ShardScene s) throws IOException {
+        s.run(8_000);
+        s.stop();
+        if (s.site.plan.inCluster()) {
+            s.start();
+        } else {
+            s.startFromTier();
+        }
+        s.run(15_000);
+    }
+
+    /** The bytes of the stream's segments, once the replaced ones are deleted. */
+    private static long bytesInTier(ShardScene s) throws IOException {
+        s.run(660_000);
+        return s.world.folders.values().stream()
+                .flatMap(folder -> folder.entrySet().stream())
+                .filter(object -> object.getKey().startsWith(StreamObjects.folderOf(LimitedClient.NAME))
+                        && object.getKey().endsWith(".seg"))
+                .mapToLong(object -> object.getValue().length)
+                .sum();
+    }
+
+    @ParameterizedTest
+    @MethodSource("owners")
+    void aStreamThatHasGrownInStepsKeepsWhatFitsItsLimit(Plan.Kind kind, String settings) throws Exception {
+        play(kind, settings + QUICK, s -> {
+            LimitedClient stream = new LimitedClient(s.world, s.site, s.model);
+            stream.limitTo(LIMIT);
+            for (int step = 0; step < 10; step++) {
+                stream.addDays(4);
+                s.run(4_000);
+            }
+            int before = stream.checkKept();
+            move(s);
+            assertEquals(before, stream.checkKept());
+            assertEquals(LIMIT * 0.95, bytesInTier(s), LIMIT * 0.1);
+        });
+    }
+
+    /** Earlier releases wrote such segments under a limit too. */
+    @ParameterizedTest
+    @MethodSource("owners")
+    void aLargeSegmentStaysUntilLaterOnesHaveNineTenthsOfTheLimit(Plan.Kind kind, String settings) throws Exception {
+        play(kind, settings + QUICK, s -> {
+            LimitedClient stream = new LimitedClient(s.world, s.site, s.model);
+            stream.limitTo(Long.MAX_VALUE);
+            stream.addDays(20);
+            s.run(8_000);
+            stream.limitTo(LIMIT / 2);
+            stream.addDays(2);
+            move(s);
+            assertEquals(88, stream.checkKept());
+
+            stream.addDays(17);
+            s.run(15_000);
+            assertTrue(stream.checkKept() < 17 * 4);
+            assertEquals(LIMIT / 2 * 0.95, bytesInTier(s), LIMIT / 2 * 0.1);
+        });
+    }
+
+    @Test
+    void largeSegmentsOfASpreadStreamsMembersCostNoEventWithinTheLimit() throws Exception {
+        NodeScene.play(FOLDERS + QUICK, scene -> {
+            ShardScene s = scene.shards();
+            StreamName name = new StreamName("s");
+            s.site.aimAt(s.site.shardOf(name, 0));
+            s.create("s", Map.of("spread", 3, "live_max_age", "1s"));
+            for (int day = 0; day < 14; day++) {
+                if (day == 12) {
+                    // Each member has one segment of about 150 KiB.
+                    s.create("s", Map.of("archive_max_bytes", "400KiB"));
+                }
+                for (int member = 0; member < 3; member++) {
+                    byte[] noise = new byte[12 << 10];
+                    s.world.random.nextBytes(noise);
+                    String body = '"' + Base64.getEncoder().encodeToString(noise) + '"';
+                    var append = s.appending("s", "application/json", body, ProducerHeaders.NONE, member);
+                    int index = member;
+                    scene.await(s.site.send(
+                            s.site.shardOf(name, member), "append", backend -> append.apply(backend.of(name, index))));
+                }
+                s.run(10_000);
+                s.site.trouble(DAY_MS);
+                s.site.processes.forEach(process -> process.machine.pause());
+                s.world.time.run(DAY_MS);
+                s.site.processes.forEach(process -> process.machine.wake());
+                s.run(10_000);
+                scene.settle();
+                s.site.aimAt(s.site.shardOf(name, 0));
+            }
+            s.run(120_000);
+            assertEquals(42, s.read("s").events().size());
+        });
+    }
+}
