@@ -192,6 +192,7 @@ final class BackupPromises {
             boolean hasCause = gap.reason() == Gap.Reason.EXPIRED
                     ? id.name().isJournal()
                             || record.settings().containsKey(Setting.ARCHIVE_MAX_AGE)
+                            || id.name().equals(LimitedClient.NAME)
                             || !gap.to().isAfter(record.erasure().through())
                     : mayHaveGap
                             || hasHole
