@@ -89,6 +89,7 @@ final class Follower {
     @CanIgnoreReturnValue
     Session follow(Owner via, long ms, SubscribeRequest request) {
         Session next = new Session(request.view());
+        next.via = via;
         next.beginsLate = request.after() == null;
         session = next;
         var unused = site.sendVia(via, "follow " + stream.id + " after " + passed + " " + request.view(), backend -> {
@@ -174,6 +175,7 @@ final class Follower {
         private final View view;
         private final Position due =
                 stream.events.isEmpty() || !stream.kind.arrivesInOrder() ? Position.ZERO : stream.events.lastKey();
+        private Owner via;
         private Context loop;
         private Subscription subscription;
         private boolean isOfStream;
@@ -207,7 +209,11 @@ final class Follower {
         }
 
         private void checkCaughtUp() {
-            if (end == null && !isOver && !stream.isDeletionSent && isUnhinderedFor(CATCH_UP_MS)) {
+            if (end == null
+                    && !isOver
+                    && via.machine.isAlive()
+                    && !stream.isDeletionSent
+                    && isUnhinderedFor(CATCH_UP_MS)) {
                 world.count("followers that end caught up");
                 world.check(isCaughtUp, "a follower of %s doesn't catch up", stream.id);
             }
