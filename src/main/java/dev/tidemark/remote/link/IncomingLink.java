@@ -30,6 +30,9 @@ public final class IncomingLink {
     /** Waiting output above which no call begins. */
     private static final long WAITING_BYTES = 1 << 20;
 
+    /** A response up to this size, such as an acknowledgement, is sent however much output waits. */
+    private static final int SMALL_BYTES = 4 << 10;
+
     private final Context context;
     private final FrameSocket socket;
     private final Operations operations;
@@ -130,11 +133,19 @@ public final class IncomingLink {
         if (done.cause() instanceof ServedShard.NotHere) {
             return Frames.notHere(id);
         }
+        WireOut frame = encoded(id, call, done);
         // The other node has reserved room for the pages that it asks for, so only one that has stopped reading gets
-        // here.
-        if (socket.waitingBytes() > memory.quota(MemoryUse.LINKS)) {
-            return Frames.failure(id, Problem.overloaded("too many answers wait for the node that asks"));
+        // here. The call has run, and may have stored events.
+        if (frame.length() > SMALL_BYTES && socket.waitingBytes() > memory.quota(MemoryUse.LINKS)) {
+            return Frames.failure(
+                    id,
+                    Problem.overloaded("too many responses wait for the node that asks")
+                            .with("stored", Problem.Stored.UNKNOWN.text()));
         }
+        return frame;
+    }
+
+    private static WireOut encoded(int id, Frames.Call call, AsyncResult<?> done) {
         try {
             return done.succeeded()
                     ? Frames.result(id, call.operation(), done.result())
