@@ -199,8 +199,12 @@ final class BackupPromises {
                             || !gap.to().isAfter(record.erasure().through());
             world.check(hasCause, "the restored %s has a gap without a cause: %s", id, gap);
         }
+        // A server that loses events between its fold and their copy can't send them.
+        boolean isOvertaken = losses != model.losses()
+                && stream.damage().stream().allMatch(what -> what.endsWith("the server couldn't read them"));
         world.check(
                 stream.damage().isEmpty()
+                        || isOvertaken
                         || hasHole
                         || claims.incomplete.contains(id.name().value()),
                 "the restore of %s finds %s",

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /** The histories of all streams. Decides what each fault may take from them; everything else must stay. */
 final class Model {
     /** Longest time until the tier has a creation, a change or a deletion. */
-    private static final long RECORD_LAG_MS = 4_000;
+    static final long RECORD_LAG_MS = 4_000;
     /** Time on top of a lag, for sealing, beats, and ids that are ahead of the clock. */
     private static final long SLACK_MS = 20_000;
 

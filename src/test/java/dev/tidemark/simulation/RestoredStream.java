@@ -77,6 +77,10 @@ record RestoredStream(
                 .map(ArchivedOrdinals::unreportedLoss)
                 .filter(Objects::nonNull)
                 .forEach(gaps::add);
+        // With a window, events may lie inside a loss whose end the archive hasn't reached.
+        record.losses().stream()
+                .filter(loss -> loss.through().isAfter(archive.watermark()))
+                .forEach(loss -> gaps.add(new Gap(loss.from(), loss.through(), Gap.Reason.LOST)));
         return new RestoredStream(record, events, gaps, damage, remains);
     }
 

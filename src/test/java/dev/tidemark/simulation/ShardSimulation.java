@@ -387,6 +387,8 @@ final class ShardSimulation implements BackupTraffic.Others {
                     "a restore", () -> backups.restoreAfter(this::burst, plan.shards() == 3 ? 4 : plan.shards()));
             readEverything();
         } else if (way == 1 && plan.hasTier()) {
+            // The tier has a new stream only after some seconds.
+            pause(Model.RECORD_LAG_MS);
             erasers.outlast("a start from the tier", faults::startFromTier);
             rest();
         }
