@@ -31,10 +31,15 @@ public record Command(int exit, byte[] out, String err) {
 
     /** Runs any command to its end. */
     public static Command run(List<String> words) {
+        return ofJar(ServerProcess.jar(), words);
+    }
+
+    /** Runs a command of any build to its end. */
+    public static Command ofJar(String jar, List<String> words) {
         try {
             Path out = Files.createTempFile("tidemark-out", "");
             Path err = Files.createTempFile("tidemark-err", "");
-            Process process = start(words, out, err);
+            Process process = start(jar, words, out, err);
             process.getOutputStream().close();
             if (!process.waitFor(Waiting.DEADLINE_S, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
@@ -56,12 +61,12 @@ public record Command(int exit, byte[] out, String err) {
         }
     }
 
-    private static Process start(List<String> words, Path out, Path err) throws IOException {
+    private static Process start(String jar, List<String> words, Path out, Path err) throws IOException {
         // These leave it to the end of the process to close their connections.
         boolean staysConnected =
                 words.isEmpty() || List.of("serve", "consume", "tail").contains(words.get(0));
-        return staysConnected || FreshJvms.Scope.isOpen()
-                ? new ProcessBuilder(command(words))
+        return staysConnected || FreshJvms.Scope.isOpen() || !jar.equals(ServerProcess.jar())
+                ? new ProcessBuilder(command(jar, words))
                         .redirectOutput(out.toFile())
                         .redirectError(err.toFile())
                         .start()
@@ -70,8 +75,13 @@ public record Command(int exit, byte[] out, String err) {
 
     /** Words that start the jar with {@code words}. */
     public static List<String> command(List<String> words) {
-        List<String> command = javaWithFlags();
-        command.addAll(List.of("-jar", ServerProcess.jar()));
+        return command(ServerProcess.jar(), words);
+    }
+
+    private static List<String> command(String jar, List<String> words) {
+        List<String> command =
+                jar.equals(ServerProcess.jar()) ? javaWithFlags() : new ArrayList<>(List.of(ServerProcess.java()));
+        command.addAll(List.of("-jar", jar));
         command.addAll(words);
         return command;
     }

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -27,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  * restores, and starts from the tier. Each event must be there or in a gap, or a command must fail and name the file.
  *
  * <p>By default, a sample of the cases runs. {@code -Dtidemark.files=REGEX} runs all cases whose names match, such as
- * {@code .*} or {@code CUT tier/.*}.
+ * {@code .*} or {@code CUT tier/.*}. With {@code -Dtidemark.release.jar}, that release writes the data, and today's
+ * build meets it.
  */
 class EveryFileIT {
     private static final int SAMPLE_OF_EACH_COPY = 2;
@@ -51,7 +54,7 @@ class EveryFileIT {
         /** True if the path holds events or records of a stream, or of its groups. */
         boolean concerns(String stream) {
             String name = path.getNameCount() > 2 ? path.getName(2).toString() : "";
-            boolean isOfOne = name.matches("long|gone|jobs|young|tiny|.1fgroups.2fjobs");
+            boolean isOfOne = name.matches("long|moved|gone|jobs|young|tiny|.1fgroups.2fjobs");
             return !isOfOne || name.endsWith(stream.equals("mail") ? "jobs" : stream);
         }
 
@@ -69,7 +72,8 @@ class EveryFileIT {
     @TestFactory
     Stream<DynamicTest> eachEventIsThereOrReported() throws IOException {
         Path original = Files.createDirectory(dir.resolve("original"));
-        server = SpoiledServer.build(new CopyScene(original));
+        server = SpoiledServer.build(
+                new CopyScene(original), System.getProperty("tidemark.release.jar", ServerProcess.jar()));
         String wanted = System.getProperty("tidemark.files");
         List<Case> chosen = new ArrayList<>();
         for (String copy : List.of("data", "tier", "backup")) {
@@ -131,12 +135,19 @@ class EveryFileIT {
                 assertEquals(Set.of(), startFromTier(scene));
             }
             case "tier" -> {
-                verifyAndRestore(scene, scene.tier(), one, true);
-                Disk.deleteTree(scene.data());
-                serveAndBackUp(scene, one);
+                if (!isUnlistedEnd(one)) {
+                    verifyAndRestore(scene, scene.tier(), one, true);
+                    Disk.deleteTree(scene.data());
+                    serveAndBackUp(scene, one);
+                }
+                if (one.concerns("moved") || isUnlistedEnd(one)) {
+                    serveOldDirectory(one);
+                }
             }
             default -> {
-                verifyAndRestore(scene, scene.backup(), one, true);
+                if (!isUnlistedEnd(one)) {
+                    verifyAndRestore(scene, scene.backup(), one, true);
+                }
                 // The next run repairs the backup, or it still fails.
                 try (ServerProcess running = scene.start(SpoiledServer.settings(scene))) {
                     var unused = scene.backUp(running);
@@ -144,6 +155,36 @@ class EveryFileIT {
                 verifyAndRestore(scene, scene.backup(), one, true);
             }
         }
+    }
+
+    /**
+     * True if a copy of a release without lists loses a stream's newest segment or record. Only the server can show that,
+     * as failures.md says.
+     */
+    private boolean isUnlistedEnd(Case one) throws IOException {
+        Path copy = server.original().dir().resolve(one.copy());
+        Path spoiled = server.original().dir().resolve(one.path);
+        if (Files.exists(copy.resolve("contents")) || (one.fault != Fault.REMOVE && !Files.isDirectory(spoiled))) {
+            return false;
+        }
+        // By stream, generation and kind of object. Names rise.
+        Map<Path, Path> newest = new HashMap<>();
+        CopyScene.files(copy.resolve("s"), "")
+                .forEach(file -> newest.put(copy.relativize(file).subpath(0, 4), file));
+        return newest.values().stream().anyMatch(file -> file.startsWith(spoiled));
+    }
+
+    /** The old directory needs the tier for its moved files. Its server must keep the segments that are left of these. */
+    private void serveOldDirectory(Case one) throws Exception {
+        CopyScene scene = server.copyTo(dir.resolve("spoiled"));
+        spoil(scene.dir().resolve(one.path), one.fault);
+        Path folder = scene.tier().resolve("s/moved");
+        List<Path> segments = Files.exists(folder) ? CopyScene.files(folder, ".seg") : List.of();
+        serveAndBackUp(scene, one);
+        // The newest segment may be replaced by a longer one.
+        segments.stream()
+                .limit(Math.max(0, segments.size() - 1))
+                .forEach(segment -> assertTrue(Files.exists(segment), segment + " is gone"));
     }
 
     /** Starts a server, reads, and makes a new backup. A start that fails must name the cause. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.support.Command;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.client.Api;
@@ -26,7 +27,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * A small stopped server with long files, young streams, a group, erasures, a tier and a backup, and what a reader must
+ * A small stopped server with long files, files that have moved to the tier, young streams, a group, erasures, a tier and a backup, and what a reader must
  * find in any copy of it.
  *
  * @param events the payloads of each stream that aren't erased, by their ids
@@ -34,18 +35,40 @@ import java.util.stream.Stream;
  * @param position the last job that the group has passed
  */
 record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events, Set<String> erased, String position) {
-    private static final List<String> STREAMS = List.of("long", "jobs", "young", "tiny");
+    private static final List<String> STREAMS = List.of("long", "moved", "jobs", "young", "tiny");
 
     static String[] settings(CopyScene scene) throws IOException {
-        return new String[] {"ARCHIVE_YOUNG_BYTES", "2KiB", "TIER_URL", scene.tierUrl(), "TIER_MAX_LAG", "1s"};
+        return new String[] {
+            "ARCHIVE_YOUNG_BYTES",
+            "2KiB",
+            "TIER_URL",
+            scene.tierUrl(),
+            "TIER_MAX_LAG",
+            "1s",
+            "TIER_LOCAL_MAX_AGE",
+            "150d"
+        };
     }
 
-    static SpoiledServer build(CopyScene scene) throws IOException {
+    /** @param jar the build that writes the data and the backup */
+    static SpoiledServer build(CopyScene scene, String jar) throws IOException {
         Map<String, Map<String, String>> events = new TreeMap<>();
         Set<String> erased = new HashSet<>();
         PastDays days = new PastDays(10);
-        try (ServerProcess server = scene.start(settings(scene))) {
+        try (ServerProcess server =
+                ServerProcess.launchJar(jar, scene.data(), CopyScene.settings(settings(scene)), "serve")) {
+            server.awaitReady();
             Api api = server.api();
+            Runnable backUp = () -> Command.ofJar(
+                            jar,
+                            List.of(
+                                    "backup",
+                                    "--url",
+                                    server.url(),
+                                    scene.backup().toString()))
+                    .succeeded();
+            assertEquals(201, api.put("moved", "{\"archive_max_age\":\"600d\"}").status());
+            new PastDays(1).archive(api, "moved", 300, 148);
             assertEquals(201, api.put("long", "{\"archive_max_age\":\"600d\"}").status());
             List<String> ids = new ArrayList<>(days.archive(api, "long", 110, 50));
             List<String> jobs = days.archive(api, "jobs", 130, 120);
@@ -56,13 +79,18 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
                     new GroupAt(api, "jobs", "mail")
                             .put("{\"after\":\"" + jobs.get(39) + "\"}")
                             .status());
-            scene.backUp(server).succeeded();
+            backUp.run();
 
             ids.addAll(days.archive(api, "long", 50, 0));
             // The events may still be on their way from the shared queue to the folder.
             Waiting.await("two long files")
                     .ignoreExceptions()
                     .until(() -> PastDays.rollFiles(scene.data(), "long").size() > 1);
+            Waiting.await("moved files")
+                    .ignoreExceptions()
+                    .until(() -> PastDays.rollFiles(scene.data(), "moved").size() == 1
+                            && !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
+                                    .isEmpty());
             assertEquals(201, api.append("tiny", List.of("\"tiny\"")).status());
             assertEquals(204, api.delete("gone").status());
             Map<String, String> before = new HashMap<>(Read.of(server, "long").events());
@@ -73,7 +101,7 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             erase(api, "long", "?before=" + ids.get(20));
             erase(api, "long", "/" + ids.get(300));
             erase(api, "young", "/" + young.get(1));
-            scene.backUp(server).succeeded();
+            backUp.run();
             STREAMS.forEach(stream -> events.put(stream, Read.of(server, stream).events()));
             server.terminate();
             assertTrue(PastDays.rollFiles(scene.data(), "long").size() > 1);
