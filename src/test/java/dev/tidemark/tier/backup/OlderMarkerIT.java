@@ -4,18 +4,16 @@ import static dev.tidemark.tier.backup.CopyScene.files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.tidemark.support.OlderMarker;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.PastDays;
 import dev.tidemark.tier.backup.CopyScene.Read;
-import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,12 +39,7 @@ class OlderMarkerIT {
             server.terminate();
         }
         settings[3] = "1h";
-        Path marker = files(scene.data().resolve("archive/s"), "/pruned").get(0);
-        JsonObject totals = new JsonObject(Files.readAllLines(marker).get(0));
-        assertEquals(true, totals.remove("moved"));
-        CRC32C crc = new CRC32C();
-        crc.update(totals.encode().getBytes(StandardCharsets.UTF_8));
-        Files.writeString(marker, totals.encode() + "\n" + Long.toHexString(crc.getValue()) + "\n");
+        OlderMarker.writeIn(scene.data(), "s");
     }
 
     /**

@@ -1,0 +1,167 @@
+package dev.tidemark.simulation;
+
+import static dev.tidemark.event.settings.FileBounds.DAY_MS;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
+import static dev.tidemark.simulation.ShardScene.FOLDERS;
+import static dev.tidemark.simulation.ShardScene.YOUNG;
+import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.event.id.EventId;
+import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
+import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.support.OlderMarker;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Events whose files are pruned may still be in the tier or in a backup. */
+class PrunedHistoryTest {
+    private static final StreamName NAME = new StreamName("s");
+    private static final String QUICK = " fold_max_lag=1s tier.max_lag=1s archive.file_bytes=none";
+
+    /** Lets time pass. Later requests go to the stream's owner. */
+    private static void run(ShardScene s, long ms) throws IOException {
+        s.run(ms);
+        s.site.aimAt(s.site.shardOf(NAME, 0));
+    }
+
+    private static Position append(ShardScene s, int number) {
+        s.connection = "c" + number;
+        if (s.kept("s").membership() == null) {
+            return s.append("s", "e" + number);
+        }
+        int member = number % 2;
+        var request = s.appending("s", "application/json", "\"e" + number + "\"", ProducerHeaders.NONE, member);
+        var stored =
+                s.site.send(s.site.shardOf(NAME, member), "append", backend -> request.apply(backend.of(NAME, member)));
+        s.await(stored);
+        s.world.time.run(20);
+        return stored.result().ids().get(0).position();
+    }
+
+    /** Archives two events on each of some days, and ends on the day after them. */
+    private static List<Position> days(ShardScene s, int count) throws IOException {
+        List<Position> ids = new ArrayList<>();
+        for (int day = 0; day < count; day++) {
+            for (int i = 0; i < 2; i++) {
+                ids.add(append(s, ids.size()));
+            }
+            s.fold("s");
+            run(s, 4_000);
+            s.site.trouble(DAY_MS);
+            s.site.processes.forEach(process -> process.machine.pause());
+            s.world.time.run(DAY_MS);
+            s.site.processes.forEach(process -> process.machine.wake());
+            run(s, 15_000);
+        }
+        return ids;
+    }
+
+    static Stream<Arguments> streams() {
+        return Stream.of(
+                Arguments.of(SERVER, FOLDERS, Map.of()),
+                Arguments.of(SERVER, YOUNG, Map.of()),
+                Arguments.of(SERVER_WITH_TIER, FOLDERS, Map.of("stripes", 2)),
+                Arguments.of(Plan.Kind.CLUSTER, YOUNG, Map.of()),
+                Arguments.of(Plan.Kind.CLUSTER, FOLDERS + " cluster.shards=3", Map.of("spread", 2)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("streams")
+    void requestsToEraseThemHoldInARestore(Plan.Kind kind, String settings, Map<String, Object> fixed)
+            throws Exception {
+        play(kind, settings + QUICK, s -> {
+            run(s, 20_000);
+            s.create("s", fixed);
+            run(s, 5_000);
+            s.create("s", Map.of("archive_max_age", "15d"));
+            List<Position> ids = days(s, 6);
+            Backups backups = new Backups(s.world, s.site, s.model, s.writers);
+            assertTrue(backups.runUnchecked());
+            s.create("s", Map.of("archive_max_age", "50h", "live_max_age", "1s"));
+            run(s, 180_000);
+            assertTrue(s.read("s").byId().firstKey().isAfter(ids.get(5)));
+
+            s.call(backend ->
+                    backend.erasures().before(NAME, EventId.of(ids.get(3)).toString()));
+            Problem gone = assertThrows(
+                    Problem.class,
+                    () -> s.call(backend -> backend.erasures()
+                            .event(NAME, EventId.of(ids.get(4)).toString())));
+            assertEquals(Problem.Kind.EXPIRED, gone.kind());
+            s.create("s", Map.of("archive_max_age", "none"));
+            s.killAndStart();
+            run(s, 20_000);
+            assertTrue(backups.runUnchecked());
+            backups.restore(true);
+            s.start();
+            run(s, 20_000);
+            assertEquals(
+                    List.of("e3", ErasingClient.BLANK, "e5", "e6", "e7", "e8", "e9", "e10", "e11"),
+                    s.read("s").events());
+        });
+    }
+
+    private static List<String> segments(ShardScene s) {
+        return s.objects("s/s/").keySet().stream()
+                .filter(name -> name.endsWith(".seg"))
+                .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void anOlderMarkerExcusesNoLostSegment(int kept) throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + QUICK + " tier.local_max_age=2d", s -> {
+            s.create("s", Map.of("archive_max_age", "15d", "live_max_age", "1s"));
+            List<Position> ids = days(s, 8);
+            run(s, 660_000);
+            s.stop();
+            OlderMarker.writeIn(s.directory(), "s");
+            List<String> segments = segments(s);
+            s.world.bucket.keySet().removeAll(segments.subList(kept, segments.size()));
+            s.start();
+            run(s, 660_000);
+            ScriptedClient.Read read = s.read("s");
+            for (Position id : ids) {
+                assertTrue(read.byId().containsKey(id) || History.liesIn(read.gaps(), id), id + " isn't in " + read);
+            }
+            assertTrue(read.byId().keySet().containsAll(ids.subList(0, 2 * kept)));
+            assertTrue(segments(s).containsAll(segments.subList(0, kept)));
+        });
+    }
+
+    @Test
+    void eventsThatExpiredUnderAnOlderReleaseAreNoLossInANewTier() throws Exception {
+        play(SERVER, FOLDERS + QUICK, s -> {
+            s.create("s", Map.of("archive_max_age", "50h", "live_max_age", "1s"));
+            days(s, 5);
+            run(s, 180_000);
+            List<String> left = s.read("s").events();
+            s.stop();
+            OlderMarker.writeIn(s.directory(), "s");
+            s.settings.put("tier.url", ShardScene.TIER);
+            for (int starts = 0; starts < 2; starts++) {
+                s.start();
+                run(s, 10_000);
+                s.assertWhole("s", left);
+                s.stop();
+            }
+            s.startFromTier();
+            run(s, 10_000);
+            s.assertWhole("s", left);
+        });
+    }
+}
