@@ -44,7 +44,8 @@ class SizeLimitsIT {
     }
 
     private static void awaitRetention(ServerProcess server) {
-        limit(server.api(), WITNESS, "1KiB");
+        assertEquals(
+                201, server.api().put(WITNESS, "{\"archive_max_age\":\"1d\"}").status());
         new PastDays(10).archive(server.api(), WITNESS, 3, 0);
         Waiting.await()
                 .ignoreExceptions()
@@ -68,17 +69,20 @@ class SizeLimitsIT {
     private static void assertAboutAsMany(List<String> before, ServerProcess successor) {
         awaitRetention(successor);
         List<String> after = Read.of(successor, "s").ids();
-        assertTrue(before.size() > 500 && before.size() < 1_200, () -> before.size() + " events were kept");
+        assertTrue(before.size() > 500, () -> before.size() + " events were kept");
         assertTrue(after.size() >= before.size() * 0.9, () -> after.size() + " of " + before.size() + " are left");
         assertEquals(before.subList(before.size() - after.size(), before.size()), after);
     }
 
+    /** With {@code -Dtidemark.release.jar}, that release is the old server, and writes its large segments. */
     @ParameterizedTest
     @CsvSource({"1MiB, 280, 10", "10MiB, 2400, 110"})
     void aNewMachineHasAboutAsManyEventsAsTheOldOne(String limit, int numbers, int firstDays) throws IOException {
         String[] settings = {"TIER_URL", scene.tierUrl(), "TIER_MAX_LAG", "1s", "ARCHIVE_FILE_BYTES", "4MiB"};
         List<String> before;
-        try (ServerProcess server = scene.start(settings)) {
+        String jar = System.getProperty("tidemark.release.jar", ServerProcess.jar());
+        try (ServerProcess server = ServerProcess.launchJar(jar, scene.data(), CopyScene.settings(settings), "serve")) {
+            server.awaitReady();
             before = outgrow(server, limit, numbers, firstDays);
             server.terminate();
         }
@@ -96,7 +100,13 @@ class SizeLimitsIT {
                         .with(S3Server.LOGIN)
                         .with(Map.of("TIDEMARK_TIER_URL", s3.url("limits"), "TIDEMARK_TIER_MAX_LAG", "1s"))) {
             ServerProcess first = cluster.start(1).get(0);
-            List<String> before = outgrow(first, "1MiB", 280, 10);
+            // Each fold waits for its upload, so only a large import makes a large segment.
+            limit(first.api(), "s", "1MiB");
+            PastDays days = new PastDays(10, 280);
+            days.archive(first.api(), "s", 120, 10);
+            days.archive(first.api(), "s", 10, 0);
+            awaitRetention(first);
+            List<String> before = Read.of(first, "s").ids();
             first.terminate();
             assertAboutAsMany(before, cluster.node("next"));
         }

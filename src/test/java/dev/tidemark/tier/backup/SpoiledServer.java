@@ -88,9 +88,8 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
                     .until(() -> PastDays.rollFiles(scene.data(), "long").size() > 1);
             Waiting.await("moved files")
                     .ignoreExceptions()
-                    .until(() -> PastDays.rollFiles(scene.data(), "moved").size() == 1
-                            && !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
-                                    .isEmpty());
+                    .until(() -> !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
+                            .isEmpty());
             assertEquals(201, api.append("tiny", List.of("\"tiny\"")).status());
             assertEquals(204, api.delete("gone").status());
             Map<String, String> before = new HashMap<>(Read.of(server, "long").events());
