@@ -3,12 +3,14 @@ package dev.tidemark.archive.shared;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.CopiedPages;
+import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.QueueCopy;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import java.util.Objects;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +94,15 @@ public final class QueueInTier {
      */
     public Position awaited() {
         return SharedLog.at(Math.max(queue.upkeep().compactedThrough, rows.awaitedThrough));
+    }
+
+    /**
+     * Begins a comparison of entries that this queue never had.
+     *
+     * @param shard returns null for a stream that the shard lacks
+     */
+    public QueueComparison compareUnseen(Function<StreamId, UnseenEntries.@Nullable Present> shard) {
+        return new UnseenEntries(queue, shard);
     }
 
     /** True if a copy of any directory's queue has an entry of a wanted stream, up to a position. Blocking I/O. */

@@ -54,6 +54,7 @@
  *
  * <p><b>Each owner writes different entries into the queue.</b> So only those segments count from which the newest
  * owner continued. A new owner uploads one entry before it serves, so that no late upload of an earlier owner counts.
+ * Such an upload is deleted only if the shard has all of its content ({@code UnseenEntries}).
  *
  * <p><b>The tier needs both queue and folder.</b> A copy of the queue allows trims only if the tier also has the
  * stream's folder up to the base. So a new tier gets the folders of idle streams too. The row of a direct stream is

@@ -3,6 +3,8 @@ package dev.tidemark.shard.storage;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.QueueComparison;
+import dev.tidemark.archive.shared.UnseenEntries;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
@@ -354,6 +356,20 @@ public class TieredStorage extends DiskStorage {
         @Override
         public boolean continuesQueue() {
             return young.queue().inTier().continuesCopy();
+        }
+
+        @Override
+        public QueueComparison compareUnseen(SafeMark copied) {
+            return young.queue().inTier().compareUnseen(id -> {
+                KeeperStream stream = TieredStorage.this.streams().find(id);
+                return stream == null || stream.isDeleted()
+                        ? null
+                        : new UnseenEntries.Present(
+                                stream.record(),
+                                reader(stream),
+                                copied.of(id),
+                                stream.snapshot().tail());
+            });
         }
 
         @Override

@@ -10,6 +10,7 @@ import dev.tidemark.tier.segment.SegmentChain.Part;
 import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
@@ -25,6 +26,9 @@ final class SegmentStamps {
 
     /** The starts of restored segments, by their names without stamps. Written by the uploading thread. */
     private final Map<String, Position> starts = new ConcurrentHashMap<>();
+
+    /** The restored segments whose starts can't be read. */
+    private final Set<Part> unreadable = ConcurrentHashMap.newKeySet();
 
     SegmentStamps(Supplier<ObjectStore> store) {
         this.store = store;
@@ -57,8 +61,14 @@ final class SegmentStamps {
             return Position.min(named, Segment.open(store.get(), part.object()).start());
         } catch (SegmentCodec.Damaged e) {
             // Such a segment can't be rewritten, and would otherwise fail the sweeps of all earlier events.
+            unreadable.add(part);
             return named;
         }
+    }
+
+    /** The segments that may have erased payloads from before the range in their names. Any thread. */
+    Set<Part> unreadable() {
+        return unreadable;
     }
 
     private static boolean isRestored(Part part) {

@@ -12,6 +12,7 @@ import dev.tidemark.tier.segment.SegmentCache;
 import dev.tidemark.tier.segment.SegmentChain;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -96,9 +97,38 @@ public final class Tier {
         return objects.records.streams();
     }
 
-    /** The warning about {@link UnusedSegments} that stay; empty if there are none. Any thread. */
-    public String unusedWarning() {
-        return objects.unusedSegments.warning();
+    /** The warning about segments that need an operator; empty if there are none. Any thread. */
+    public String segmentsWarning() {
+        String unused = unusedWarning();
+        String unreadable = unreadableWarning();
+        return unused + (unused.isEmpty() || unreadable.isEmpty() ? "" : "; ") + unreadable;
+    }
+
+    private String unreadableWarning() {
+        List<String> names = objects.stamps.unreadable().stream()
+                .filter(part ->
+                        index.of(TierSweep.streamOf(part)).segments().parts().contains(part))
+                .map(part -> part.object().name())
+                .sorted()
+                .toList();
+        return names.isEmpty()
+                ? ""
+                : "the tier has the damaged segment " + firstOf(names) + ", which may keep erased events."
+                        + " Put it back from the restored backup, or remove it, and restart";
+    }
+
+    /** Names the {@link UnusedSegments} and the {@link UnseenSegments} that stay. */
+    private String unusedWarning() {
+        List<String> names = new ArrayList<>(objects.unusedSegments.named());
+        names.addAll(objects.unseenSegments.named());
+        return names.isEmpty()
+                ? ""
+                : "no reader uses " + firstOf(names)
+                        + " in the tier, which may be the only copy of events in a gap; the tier's listings may lag";
+    }
+
+    private static String firstOf(List<String> names) {
+        return names.get(0) + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "");
     }
 
     /** The newest event that this data directory, or a copy of it, had uploaded when the tier was listed. */

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The stream has a tombstone ({@link TierRecords#storeTombstone}).
- *   <li>A pruning marker or an erasure covers the segment.
- *   <li>A replacement is stored, and holds as much. {@link UnusedSegments} checks that for the segments of a listing.
+ *   <li>A pruning marker or an erasure covers the segment. In the shared queue, a marker covers only the entries that
+ *       it lists ({@link SeenEntries}).
+ *   <li>A replacement is stored, and holds as much. {@link UnusedSegments} and {@link QueueSegments} check that for
+ *       the segments of a listing.
  * </ul>
  *
  * <p>A deletion that fails is retried later, and holds up neither

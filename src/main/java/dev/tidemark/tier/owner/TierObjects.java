@@ -108,6 +108,8 @@ class TierObjects {
     final TierList list;
     final TierDeletions deletions;
     final UnusedSegments unusedSegments;
+    final UnseenSegments unseenSegments;
+    final QueueSegments queueSegments;
     final SegmentStamps stamps = new SegmentStamps(this::store);
     final Tombstones tombstones;
 
@@ -173,6 +175,8 @@ class TierObjects {
         writer = new TierWriter(store, check, data);
         deletions = new TierDeletions(store, check, clock, metrics);
         unusedSegments = new UnusedSegments(store, index, deletions, clock);
+        unseenSegments = new UnseenSegments(this, new TierSweep(this, index), owner.isOfCluster(), clock);
+        queueSegments = new QueueSegments(this, index, unseenSegments, clock);
         list = new TierList(store, index, writer, deletions, data.resolve("archive"), clock);
         records = new TierRecords(store, writer, deletions, list);
         tombstones = new Tombstones(store, writer, deletions, clock);
@@ -223,6 +227,10 @@ class TierObjects {
             SegmentChain segments =
                     SegmentChain.of(all, owner.isOfCluster()).afterPruning(pruned.getOrDefault(stream, Position.ZERO));
             copied.put(stream, new Copied(segments, null));
+            if (StreamObjects.isOfQueue(stream.folder())) {
+                // Positions in the shared queue prove nothing, so its segments wait for their own review.
+                return;
+            }
             Set<Part> used = new HashSet<>(segments.parts());
             for (Part one : all) {
                 if (!one.range().through().isAfter(segments.skipped())) {
@@ -505,9 +513,12 @@ class TierObjects {
         if (newest.range().after().isBefore(localBegin(archive))) {
             return false;
         }
-        long smallBytes = awaited
-                ? SMALL_AWAITED_BYTES
-                : StreamObjects.isOfQueue(objects.folder()) ? SMALL_QUEUE_BYTES : SMALL_BYTES;
+        boolean isQueue = StreamObjects.isOfQueue(objects.folder());
+        // An earlier owner's segment stays in the shared queue's chain, which shows later owners that it was seen.
+        if (isQueue && newest.range().epoch() != writer.epoch()) {
+            return false;
+        }
+        long smallBytes = awaited ? SMALL_AWAITED_BYTES : isQueue ? SMALL_QUEUE_BYTES : SMALL_BYTES;
         ArchiveCount now = archive.count();
         try {
             Foot foot = feet.get(objects);
@@ -647,7 +658,7 @@ class TierObjects {
         for (Part replaced : old.subList(segments.parts().size() - 1, old.size())) {
             deletions.afterReaders(replaced.object().name());
         }
-        if (segment.replacesExpired) {
+        if (segment.replacesExpired && !StreamObjects.isOfQueue(objects.folder())) {
             deleteReplaced(objects, before.through());
         }
     }
@@ -737,13 +748,14 @@ class TierObjects {
             // The pruning marker is an object whose name says up to where segments are removed on purpose. Store it
             // before any deletion. Without it, the missing segments would look like a loss.
             String marker = objects.pruned(left.skipped());
-            writer.putText(marker, "{}\n");
+            if (stream.name().isShared()) {
+                queueSegments.storeMarker(stream, marker, segments.parts().subList(0, gone));
+            } else {
+                writer.putText(marker, "{}\n");
+            }
             index.put(objects, new Copied(left, start(left)));
             for (Part old : segments.parts().subList(0, gone)) {
                 deletions.soon(old.object().name());
-            }
-            if (stream.name().isShared()) {
-                deleteReplaced(objects, left.skipped());
             }
             // Only the highest marker counts, so the older ones can go.
             for (ObjectStore.Stored older : store.list(objects.pruned())) {
@@ -757,8 +769,7 @@ class TierObjects {
 
     /**
      * Queues all segments that end at or before {@code through} for deletion at once. That includes replaced segments,
-     * which usually stay for minutes. They may have erased payloads, or in the shared queue the events of deleted
-     * streams.
+     * which usually stay for minutes. They may have erased payloads.
      */
     private void deleteReplaced(StreamObjects objects, Position through) throws IOException {
         store.removeUnfinished(objects.folder());

@@ -1,5 +1,6 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.event.Erasure;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Position;
@@ -18,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,7 +67,14 @@ public final class TierSweep {
 
     private SegmentChain.Part storeBlanked(SegmentChain.Part old, Erasure erasure) throws IOException {
         StreamObjects.Range range = objects.stamps.blanked(old, erasure);
-        BlankedSegment blanked = new BlankedSegment(new SegmentCache(objects.store(), CACHE_BYTES), old, erasure);
+        objects.writer.admit(StoredFormat.ERASURES);
+        return storeCopy(old, range, block -> ArchiveCopy.blanked(block, erasure));
+    }
+
+    /** Stores a copy of a segment with changed blocks, and verifies it. */
+    SegmentChain.Part storeCopy(SegmentChain.Part old, StreamObjects.Range range, UnaryOperator<byte[]> blanking)
+            throws IOException {
+        BlankedSegment blanked = new BlankedSegment(new SegmentCache(objects.store(), CACHE_BYTES), old, blanking);
         ObjectStore.Stored stored = store(blanked, streamOf(old).segment(range));
         try {
             blanked.compareWith(Segment.open(objects.store(), stored));
@@ -88,7 +97,6 @@ public final class TierSweep {
                     out.write(piece);
                 }
             }
-            objects.writer.admit(StoredFormat.ERASURES);
             objects.writer.put(name, file);
             return new ObjectStore.Stored(name, Files.size(file));
         } finally {
@@ -156,15 +164,8 @@ public final class TierSweep {
         return Objects.requireNonNull(StreamObjects.owning(part.object().name()));
     }
 
-    /**
-     * True if the tier has no segment of the shared queue that ends at or before {@code cut}. The entries up to there
-     * are outdated, but may have erased payloads.
-     */
-    public boolean isRidOf(StreamId queue, Position cut) throws IOException {
-        return list(queue).stream().allMatch(part -> part.range().through().isAfter(cut));
-    }
-
-    private List<SegmentChain.Part> list(StreamId stream) throws IOException {
+    /** All segments of a stream that the tier has now. */
+    List<SegmentChain.Part> list(StreamId stream) throws IOException {
         if (!index.isLoaded()) {
             throw new IOException("the tier wasn't reached yet");
         }

@@ -3,6 +3,7 @@ package dev.tidemark.tier.owner;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -213,6 +214,11 @@ public final class TierUpload {
         /** Makes sure that the shared queue records a deletion. Otherwise its copy would bring the stream back. */
         default void buryInQueue(StreamId stream) throws IOException {}
 
+        /** Begins a comparison of the streams with entries that the shared queue never had. */
+        default QueueComparison compareUnseen() throws IOException {
+            throw new IOException("there is no shared queue");
+        }
+
         /** Reports the bytes of segments that a stream's limits have removed. */
         default void pruned(StreamId stream, long bytes) {}
 
@@ -329,7 +335,7 @@ public final class TierUpload {
         bury(deleted);
         var unused = objects.deletions.turn();
         List<StreamId> removed = deleted.stream()
-                .filter(stream -> !objects.records.isBeingRemoved(stream))
+                .filter(stream -> !objects.records.isBeingRemoved(stream) && !objects.unseenSegments.mayHave(stream))
                 .toList();
         removed.forEach(buried::remove);
         return removed;
@@ -361,6 +367,17 @@ public final class TierUpload {
                 }
             }
         }
+    }
+
+    /** True if the tier's shared queue has no payload any more that the last compaction has removed. */
+    public boolean isQueueSwept() throws IOException {
+        Source queue = sources.queue().orElse(null);
+        return queue == null || objects.queueSegments.isSwept(queue.id(), queue.cut(), this::compareUnseen);
+    }
+
+    private QueueComparison compareUnseen() throws IOException {
+        copyQueue();
+        return sources.compareUnseen();
     }
 
     /** Deletes a shard's tombstones that are older than {@code keptMs}, if a check of them is due. */
@@ -441,6 +458,7 @@ public final class TierUpload {
                 compareRecords();
                 objects.list.storeIfDue(objects.records, maxLagMs);
                 objects.reviewUnused();
+                sources.queue().ifPresent(queue -> objects.queueSegments.reviewIfDue(queue.id(), this::compareUnseen));
                 var unusedMore = objects.deletions.turn();
             }
             throwIfAnyFailed();
@@ -622,6 +640,7 @@ public final class TierUpload {
         if (visit.isAll) {
             visit.present.forEach(source -> deleted.remove(source.id()));
         }
+        objects.queueSegments.deleted(deleted);
         for (StreamId id : deleted) {
             StreamUpload stream = streams.get(id);
             forget(id);
@@ -664,6 +683,7 @@ public final class TierUpload {
                 .filter(stream -> !objects.records.isBeingRemoved(stream) && !buried.contains(stream))
                 .toList();
         if (!fresh.isEmpty()) {
+            objects.queueSegments.deleted(fresh);
             load();
             for (StreamId stream : fresh) {
                 sources.buryInQueue(stream);

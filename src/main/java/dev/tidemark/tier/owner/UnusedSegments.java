@@ -11,6 +11,7 @@ import dev.tidemark.tier.segment.SegmentCodec;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
@@ -19,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The segments that the tier has beside a stream's copy, its chain of segments. Most were replaced by longer ones. But
  * an owner whose listing lacked a segment has reported its events as lost, and that segment is their only copy. So a
- * segment is deleted only once it {@link #isNeedless}, and health names the others. Calls block; on the uploading
- * thread, unless noted.
+ * segment is deleted only once it {@link #isNeedless}, and health names the others. {@link QueueSegments}
+ * does the same for the shared queue. Calls block; on the uploading thread, unless noted.
  */
 final class UnusedSegments {
     private static final Logger LOG = LoggerFactory.getLogger(UnusedSegments.class);
@@ -126,10 +127,6 @@ final class UnusedSegments {
         if (!range.through().isAfter(chain.skipped())) {
             return true;
         }
-        // Two owners give the same numbers to different entries of the shared queue, so its counts prove nothing.
-        if (StreamObjects.isOfQueue(part.object().name())) {
-            return chain.covers(part);
-        }
         if (range.through().isAfter(chain.unbroken(range.after()).through())) {
             return false;
         }
@@ -152,13 +149,8 @@ final class UnusedSegments {
         return ArchiveCopy.lost(Segment.open(store, part.object()).end());
     }
 
-    /** The warning for health; empty if no segment is known to lie in a gap. Any thread. */
-    String warning() {
-        String first = inGaps.ceiling("");
-        int more = inGaps.size() - 1;
-        return first == null
-                ? ""
-                : "no reader uses " + first + (more > 0 ? " and " + more + " more" : "")
-                        + " in the tier, which may be the only copy of events in a gap; the tier's listings may lag";
+    /** The names of the segments that are known to lie in a gap. Any thread. */
+    List<String> named() {
+        return List.copyOf(inGaps);
     }
 }

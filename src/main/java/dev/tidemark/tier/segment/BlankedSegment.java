@@ -1,11 +1,10 @@
 package dev.tidemark.tier.segment;
 
-import dev.tidemark.archive.ArchiveCopy;
-import dev.tidemark.event.Erasure;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * Produces a copy of a stored segment with blanks for erased events, one block at a time. Blocks; one thread at a time.
@@ -16,15 +15,16 @@ import java.util.List;
 public final class BlankedSegment {
     private final SegmentCache cache;
     private final SegmentChain.Part original;
-    private final Erasure erasure;
+    private final UnaryOperator<byte[]> blanking;
     private final List<SegmentCodec.Block> written = new ArrayList<>();
     private long length;
     private boolean hasEnded;
 
-    public BlankedSegment(SegmentCache cache, SegmentChain.Part original, Erasure erasure) {
+    /** @param blanking maps the excerpts of a block to those of the copy */
+    public BlankedSegment(SegmentCache cache, SegmentChain.Part original, UnaryOperator<byte[]> blanking) {
         this.cache = cache;
         this.original = original;
-        this.erasure = erasure;
+        this.blanking = blanking;
     }
 
     /** The copy's next bytes; empty at the end. */
@@ -43,7 +43,7 @@ public final class BlankedSegment {
             return SegmentCodec.foot(new SegmentCodec.Foot(written, from.end()));
         }
         written.add(from.movedTo(block, length));
-        return SegmentCodec.block(ArchiveCopy.blanked(cache.block(from, block), erasure));
+        return SegmentCodec.block(blanking.apply(cache.block(from, block)));
     }
 
     /** @throws IOException unless a copy has everything of the original but the erased payloads */
@@ -53,7 +53,7 @@ public final class BlankedSegment {
         boolean isSame = copy.blocks() == from.blocks() && copy.end().equals(from.end());
         for (int i = 0; isSame && i < from.blocks(); i++) {
             isSame = copy.movedTo(i, 0).equals(from.movedTo(i, 0))
-                    && Arrays.equals(cache.block(copy, i), ArchiveCopy.blanked(cache.block(from, i), erasure));
+                    && Arrays.equals(cache.block(copy, i), blanking.apply(cache.block(from, i)));
         }
         if (!isSame) {
             throw new SegmentCodec.Damaged("its copy differs");

@@ -60,6 +60,13 @@ public record SegmentChain(List<Part> parts, Position skipped) {
      * @param sameLiveLog true if all owners had the same live log, as in a cluster
      */
     public static SegmentChain of(Collection<Part> stored, boolean sameLiveLog) {
+        // All segments are of one stream, so the first shows if that is the shared queue.
+        if (stored.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
+            // Only a segment that no owner has continued gets a stamp there, and its copy lacks entries.
+            List<Part> whole =
+                    stored.stream().filter(part -> part.range.stamp() == 0).toList();
+            return whole.isEmpty() ? EMPTY : ofNewestOwner(whole);
+        }
         // Of several copies of a segment, use the one with blanks for the newest erasure.
         Map<Range, Part> newest = new LinkedHashMap<>();
         stored.forEach(part -> newest.merge(
@@ -67,10 +74,6 @@ public record SegmentChain(List<Part> parts, Position skipped) {
                 part,
                 (one, other) -> one.range.stamp() > other.range.stamp() ? one : other));
         Collection<Part> all = newest.values();
-        // All segments are of one stream, so the first shows if that is the shared queue.
-        if (all.stream().limit(1).anyMatch(part -> StreamObjects.isOfQueue(part.object.name()))) {
-            return ofNewestOwner(all);
-        }
         SegmentChain chain = longest(all, sameLiveLog);
         NavigableMap<Position, Long> begins = new TreeMap<>();
         all.forEach(part -> begins.merge(part.range.after(), part.range.epoch(), Math::max));

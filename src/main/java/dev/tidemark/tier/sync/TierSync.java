@@ -3,6 +3,7 @@ package dev.tidemark.tier.sync;
 import dev.tidemark.archive.ArchiveCount;
 import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.archive.QueueComparison;
 import dev.tidemark.archive.data.DataDirectory;
 import dev.tidemark.event.ArchiveSize;
 import dev.tidemark.event.Erasure;
@@ -160,6 +161,13 @@ public final class TierSync {
          * copy of the one that has uploaded them. Blocking I/O.
          */
         boolean continuesQueue();
+
+        /**
+         * Begins a comparison of the streams with entries that the shared queue never had.
+         *
+         * @param copied how far the tier has each stream
+         */
+        QueueComparison compareUnseen(SafeMark copied);
 
         /** The time below which earlier processes on this data directory have assigned their ids, Unix milliseconds. */
         long earlierIdsBelowMs();
@@ -363,6 +371,11 @@ public final class TierSync {
         }
 
         @Override
+        public QueueComparison compareUnseen() {
+            return shard.compareUnseen(safe);
+        }
+
+        @Override
         public void pruned(StreamId stream, long bytes) {
             shard.pruned(stream, bytes);
         }
@@ -468,7 +481,7 @@ public final class TierSync {
                         warning,
                         isOlder ? TierStart.OLDER_COPY : "",
                         known == null ? "" : known.warning(),
-                        tier.unusedWarning())
+                        tier.segmentsWarning())
                 .filter(one -> !one.isEmpty())
                 .collect(Collectors.joining("; "));
     }
@@ -551,14 +564,9 @@ public final class TierSync {
         return VertxContexts.timeout(upload, RECORD_MS).<Void>mapEmpty().otherwiseEmpty();
     }
 
-    /**
-     * True if the tier has no segment of the shared queue any more whose entries are all outdated. A compaction has
-     * removed such entries locally, but the segment may still have their erased payloads.
-     */
+    /** True if the tier's shared queue has no payload any more that a compaction has removed from the disk. */
     public Future<Boolean> isQueueSwept() {
-        return shard.sharedQueue()
-                .map(queue -> uploads.call(() -> tier.sweep.isRidOf(queue.id(), queue.cut())))
-                .orElse(Future.succeededFuture(true));
+        return uploads.call(tier.upload::isQueueSwept);
     }
 
     /** Finds out if the tier has a tombstone that shows the deletion of a shard's stream. */
