@@ -61,6 +61,11 @@ public final class Archive implements AutoCloseable {
     private static final String ABSENT =
             "wasn't there, or had no readable record, when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
+    /** The message for a folder that is there, and whose record was probably edited. */
+    private static final String EDITED = "had a record with a wrong checksum when the server started."
+            + " After an edit by hand, remove the line with the checksum; otherwise put an intact " + StreamRecords.FILE
+            + " back. Then restart the server";
+
     private final Path root;
     /** Notices if {@link #root} is replaced while the server runs, for example by another disk. */
     private final KnownDirectory directory;
@@ -74,6 +79,9 @@ public final class Archive implements AutoCloseable {
     private final ArchiveFaults faults = new ArchiveFaults();
     /** Streams whose folders weren't there at the start. */
     private final Set<StreamId> absent = ConcurrentHashMap.newKeySet();
+
+    /** The absent streams whose records have a wrong checksum. */
+    private final Set<StreamId> edited = ConcurrentHashMap.newKeySet();
 
     private final HeadBudget heads;
     /** Result of the last quick check of each folder, including those of idle streams. */
@@ -320,8 +328,18 @@ public final class Archive implements AutoCloseable {
         faults.add(record.id(), StreamRecords.FILE, ABSENT);
     }
 
+    /** Like {@link #markAbsent}, for a folder whose record has a wrong checksum. */
+    public void markEdited(StreamRecord record) {
+        edited.add(record.id());
+        absent.add(record.id());
+        faults.add(record.id(), StreamRecords.FILE, "the folder " + EDITED);
+    }
+
     /** Throws if a stream's folder was missing at the start, or if the archive's directory has been replaced since. */
     public void throwIfAbsent(StreamId id) {
+        if (edited.contains(id)) {
+            throw new ArchiveException(ArchiveException.Kind.IO, "the folder of " + id + " " + EDITED);
+        }
         if (absent.contains(id)) {
             throw new ArchiveException(
                     ArchiveException.Kind.IO,
@@ -332,9 +350,9 @@ public final class Archive implements AutoCloseable {
         directory.check();
     }
 
-    /** Number of absent streams. */
+    /** Number of the absent streams whose disk may not be mounted. */
     public int absentCount() {
-        return absent.size();
+        return absent.size() - edited.size();
     }
 
     /**
@@ -430,6 +448,7 @@ public final class Archive implements AutoCloseable {
             if (Files.isDirectory(folder)) {
                 disk.forceDirectory(folder);
             }
+            edited.remove(id);
             absent.remove(id);
             forget(id);
         } catch (IOException e) {

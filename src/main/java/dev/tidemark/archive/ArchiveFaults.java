@@ -2,10 +2,12 @@ package dev.tidemark.archive;
 
 import dev.tidemark.event.id.StreamId;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -41,6 +43,9 @@ public final class ArchiveFaults {
 
     /** Damaged files that were put aside, by stream. They are reported until an operator removes them, also after a restart. */
     private final Map<StreamId, List<Path>> aside = new ConcurrentHashMap<>();
+
+    /** The reasons why records can't be read, by the folders whose streams have no known name. */
+    private final Map<Path, String> unnamed = new ConcurrentSkipListMap<>();
 
     /** Warnings of streams whose newest file may soon take no more events. */
     private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
@@ -92,9 +97,26 @@ public final class ArchiveFaults {
         return List.copyOf(faults);
     }
 
+    /** A description of each known fault, also of those without a stream. */
+    public List<String> descriptions() {
+        List<String> all = new ArrayList<>();
+        unnamed.forEach((folder, reason) -> all.add(folder + ": " + reason));
+        faults.forEach(fault -> all.add(fault.toString()));
+        return all;
+    }
+
     /** True if nothing is known to be wrong. */
     public boolean isEmpty() {
-        return faults.isEmpty();
+        return faults.isEmpty() && unnamed.isEmpty();
+    }
+
+    /** Records a folder whose stream has no known name, until it is {@link #named}. */
+    public void addUnnamed(StreamRecords.BadRecord bad) {
+        unnamed.put(bad.folder(), bad.reason());
+    }
+
+    public void named(StreamRecords.BadRecord bad) {
+        unnamed.remove(bad.folder());
     }
 
     public void add(StreamId stream, String file, String what) {

@@ -9,6 +9,7 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -94,7 +95,7 @@ public final class StreamRecords {
 
         /** True if a folder of that name has a record that can't be understood. */
         public boolean isUnreadable(StreamName name) {
-            return bad.stream().anyMatch(one -> Disk.directoryOf(one.folder()).endsWith(name.diskName()));
+            return bad.stream().anyMatch(one -> one.diskName().equals(name.diskName()));
         }
 
         /**
@@ -140,21 +141,84 @@ public final class StreamRecords {
                     .collect(Collectors.toCollection(HashSet::new));
             List<StreamRecord> all = new ArrayList<>(absent);
             for (BadRecord one : bad) {
-                StreamName name = StreamName.ofDiskName(
-                        String.valueOf(Disk.directoryOf(one.folder()).getFileName()));
-                Generation generation =
-                        Generation.parseOrNull(String.valueOf(one.folder().getFileName()));
-                StreamId id = name == null || generation == null ? null : new StreamId(name, generation);
+                StreamName name = one.name();
+                StreamId id = name == null ? null : one.idAs(name);
                 if (id != null && !id.name().isShared() && !isReplaced.test(id) && taken.add(id.name())) {
                     all.add(new StreamRecord(id, Map.of(), 0, false));
                 }
             }
             return new Listing(streams, unfinished, all, bad);
         }
+
+        /** The bad folders whose names are cut, and that belong to no listed stream's name. */
+        public List<BadRecord> unnamed() {
+            List<BadRecord> cut = bad.stream()
+                    .filter(one -> one.name() == null && one.diskName().contains("~") && one.generation() != null)
+                    .collect(Collectors.toCollection(ArrayList::new));
+            if (!cut.isEmpty()) {
+                Set<String> taken = Stream.concat(streams.stream(), absent.stream())
+                        .map(record -> record.id().name().diskName())
+                        .collect(Collectors.toSet());
+                cut.removeIf(one -> taken.contains(one.diskName()));
+            }
+            return cut;
+        }
+
+        /** True if a stream's folder is there, with a record whose checksum is wrong. */
+        public boolean hasWrongChecksum(StreamId stream) {
+            return bad.stream()
+                    .anyMatch(one ->
+                            one.reason().endsWith(RecordText.WRONG_CHECKSUM) && stream.equals(one.idAs(stream.name())));
+        }
     }
 
-    /** A folder whose record can't be read. */
-    public record BadRecord(Path folder, String reason) {}
+    /**
+     * A folder whose record can't be read.
+     *
+     * @param name null if neither the folder's name nor the damaged record shows the stream's name
+     */
+    public record BadRecord(
+            Path folder, String reason, @Nullable StreamName name) {
+        /** Blocking I/O. */
+        static BadRecord of(Path folder, String reason) {
+            String diskName = diskNameOf(folder);
+            StreamName name = StreamName.ofDiskName(diskName);
+            if (name == null) {
+                // A long name is cut on disk, but its hash there verifies the name in the record.
+                StreamName inRecord = nameInRecord(folder);
+                name = inRecord != null && inRecord.diskName().equals(diskName) ? inRecord : null;
+            }
+            return new BadRecord(folder, reason, name);
+        }
+
+        private static @Nullable StreamName nameInRecord(Path folder) {
+            try {
+                return RecordText.nameIn(new String(Files.readAllBytes(folder.resolve(FILE)), StandardCharsets.UTF_8));
+            } catch (IOException unreadable) {
+                return null;
+            }
+        }
+
+        private static String diskNameOf(Path folder) {
+            return String.valueOf(Disk.directoryOf(folder).getFileName());
+        }
+
+        /** The {@link StreamName#diskName} of the folder's stream. */
+        public String diskName() {
+            return diskNameOf(folder);
+        }
+
+        @Nullable
+        Generation generation() {
+            return Generation.parseOrNull(String.valueOf(folder.getFileName()));
+        }
+
+        /** The id of the folder's stream, if that has this name; otherwise null. */
+        public @Nullable StreamId idAs(StreamName wanted) {
+            Generation generation = generation();
+            return generation != null && wanted.diskName().equals(diskName()) ? new StreamId(wanted, generation) : null;
+        }
+    }
 
     /**
      * Lists all records. Removes empty folders, also those of names, that an interrupted creation or removal left behind, and finishes
@@ -234,10 +298,10 @@ public final class StreamRecords {
                     String reason = Renaming.isMarkedIn(folder)
                             ? "the stream is being renamed, which the next start finishes"
                             : "there is no " + FILE;
-                    bad.add(new BadRecord(folder, reason));
+                    bad.add(BadRecord.of(folder, reason));
                 }
             } catch (IOException e) {
-                bad.add(new BadRecord(folder, String.valueOf(e.getMessage())));
+                bad.add(BadRecord.of(folder, String.valueOf(e.getMessage())));
             }
             isEmpty = false;
         }

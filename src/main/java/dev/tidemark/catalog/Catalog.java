@@ -20,6 +20,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,6 +39,10 @@ public final class Catalog {
 
     private final RecordStore store;
     private final FormatGate formats;
+    /** The highest format that this catalog has begun. */
+    private final AtomicInteger begun = new AtomicInteger(1);
+
+    private volatile Room room = (record, ofNew) -> Future.succeededFuture();
     private final SettingRules rules;
     private final List<StreamRule> byName;
     private final long lastLoss;
@@ -150,12 +155,33 @@ public final class Catalog {
     }
 
     public Future<Void> create(CatalogEntry draft) {
-        return admit(draft.record).compose(admitted -> store.create(draft));
+        return admit(draft.record, draft.settings).compose(admitted -> store.create(draft));
     }
 
-    private Future<Void> admit(StreamRecord record) {
+    /** Finds out if the disk would refuse a record. */
+    public interface Room {
+        /**
+         * Fails with the {@link Problem} that the write would get.
+         *
+         * @param ofNew the settings if the stream is being created; otherwise null
+         */
+        Future<?> check(StreamRecord record, @Nullable StreamSettings ofNew);
+    }
+
+    /** Sets the check that keeps a record which the disk refuses from beginning a format. */
+    public void checkRoomWith(Room check) {
+        room = check;
+    }
+
+    /** @param ofNew the settings if the stream is being created; otherwise null */
+    private Future<Void> admit(StreamRecord record, @Nullable StreamSettings ofNew) {
         int format = record.storedFormat();
-        return format == 1 ? Future.succeededFuture() : formats.begin(format);
+        if (format <= begun.get()) {
+            return format == 1 ? Future.succeededFuture() : formats.begin(format);
+        }
+        return room.check(record, ofNew)
+                .compose(fits -> formats.begin(format))
+                .onSuccess(marked -> begun.accumulateAndGet(format, Math::max));
     }
 
     /**
@@ -173,7 +199,7 @@ public final class Catalog {
         Map<Setting, Object> chosen = rules.merge(stream.id(), stream.record.settings(), changes);
         StreamSettings settings = rules.checked(stream.id(), chosen);
         stream.settings.checkChange(settings);
-        return admit(stream.record.with(chosen, adoption, clock.wallMs()))
+        return admit(stream.record.with(chosen, adoption, clock.wallMs()), null)
                 .compose(admitted -> prepare.apply(settings))
                 .compose(prepared -> revise(stream, record -> record.with(chosen, adoption, clock.wallMs())))
                 .map(stored -> {
@@ -208,7 +234,7 @@ public final class Catalog {
             StreamRecord next = change.apply(stream.record);
             return next.equals(stream.record)
                     ? Future.succeededFuture()
-                    : admit(next).compose(admitted -> store.replace(next)).map(stored -> {
+                    : admit(next, null).compose(admitted -> store.replace(next)).map(stored -> {
                         stream.record = next;
                         onRevised.accept(next.id());
                         return null;

@@ -43,8 +43,7 @@ final class RecordChecksum {
                                 && field.getValue() instanceof String value
                                 && value.startsWith(KIND));
         if (hasField && !isIntact(text)) {
-            throw new IllegalArgumentException(
-                    "its checksum is wrong (after an edit by hand, remove the line with the checksum)");
+            throw new IllegalArgumentException(RecordText.WRONG_CHECKSUM);
         }
         return json;
     }

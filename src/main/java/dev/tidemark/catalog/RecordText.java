@@ -17,6 +17,8 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,12 @@ import org.jspecify.annotations.Nullable;
  * stores only the attributes, in entries that have their own checksums.
  */
 public final class RecordText {
+    /** The message of {@link #parse} for a record that is damaged, or was edited. */
+    public static final String WRONG_CHECKSUM =
+            "its checksum is wrong (after an edit by hand, remove the line with the checksum)";
+
+    private static final Pattern NAME = Pattern.compile("\"name\"\\s*:\\s*(\"(?:[^\"\\\\]|\\\\.){1,1024}+\")");
+
     private static final int FORMAT = 1;
     private static final String ERASURE = "erasure";
 
@@ -61,6 +69,16 @@ public final class RecordText {
             return record(json.getString("name", ""), json, settings(json));
         } catch (DecodeException | ClassCastException | IllegalArgumentException | Problem e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** The name in a text that {@link #parse} refuses; null if none is legible. The name may be damaged too. */
+    public static @Nullable StreamName nameIn(String damaged) {
+        Matcher field = NAME.matcher(damaged);
+        try {
+            return field.find() ? new StreamName(new JsonArray("[" + field.group(1) + "]").getString(0)) : null;
+        } catch (DecodeException | Problem noName) {
+            return null;
         }
     }
 

@@ -85,7 +85,8 @@ public record JournalDirectory(StreamDirectory streams) {
             if (owner == null || !owner.id().equals(stream)) {
                 return Future.failedFuture(Problem.noStream(stream.name()));
             }
-            return streams.put(journal, Map.of()).map(put -> (KeeperStream) put.stream());
+            return streams.ifAppendFits(0, () -> streams.put(journal, Map.of()))
+                    .map(put -> (KeeperStream) put.stream());
         });
     }
 
@@ -96,7 +97,7 @@ public record JournalDirectory(StreamDirectory streams) {
     public Future<Void> mark(KeeperStream journal, int format) {
         return journal.entry.record().storedFormat() >= format
                 ? Future.succeededFuture()
-                : streams.catalog.revise(journal.entry, record -> record.withEventsFormat(format));
+                : streams.beginEventsFormat(journal, format, 0);
     }
 
     /** Deletes the journal of a stream that was just deleted. Never fails: {@link #deleteStrays} tries again. */

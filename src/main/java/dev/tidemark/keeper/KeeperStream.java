@@ -463,8 +463,12 @@ public final class KeeperStream implements LiveStream {
     @Override
     public @Nullable Position standsInThrough() {
         KeeperLoop loop = stripes.get(0).loop;
-        boolean isCutOff = loop != null && !loop.trouble().isEmpty() && !claims.isEmpty(loop.clock.monotonicNs());
-        return isCutOff ? wholeThrough() : null;
+        if (loop == null || loop.trouble().isEmpty()) {
+            return null;
+        }
+        // A full disk ends only the server's own Redis, to which no other server appends.
+        boolean isDiskFull = !loop.memory.budget.hasDiskRoomFor(0);
+        return isDiskFull || !claims.isEmpty(loop.clock.monotonicNs()) ? wholeThrough() : null;
     }
 
     @Override

@@ -407,14 +407,15 @@ public final class Lifetimes {
                 ? StoredFormat.HEADERS
                 : ReservedType.areImported(events) ? StoredFormat.ERASURES : 0;
         if (format > 0 && stream.entry.record().storedFormat() < format) {
-            return streams.catalog
-                    .revise(stream.entry, record -> record.withEventsFormat(format))
+            return streams.beginEventsFormat(stream, format, NewEvent.bytes(events))
                     .compose(marked -> Objects.requireNonNullElseGet(prepare(stream, events), Future::succeededFuture));
         }
         if (Finish.ends(events) && stream.entry.record().storedFormat() < StoredFormat.LIFETIMES) {
             // A finish needs a newer format too. Storing the lifetime's times, unchanged, gives the record that format.
             Problem refusal = stream.life.refusalOfFinish();
-            return refusal == null ? renewLifetime(stream, 0, 0) : Future.failedFuture(refusal);
+            return refusal == null
+                    ? streams.ifAppendFits(NewEvent.bytes(events), () -> renewLifetime(stream, 0, 0))
+                    : Future.failedFuture(refusal);
         }
         // An imported id doesn't show when it was appended. If the stream has a lifetime, the record must hold that
         // time.

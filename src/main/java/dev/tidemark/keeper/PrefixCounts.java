@@ -43,6 +43,16 @@ final class PrefixCounts {
         }
     }
 
+    /** Runs a change that doesn't wait, and one such change at a time. */
+    synchronized void whileChanging(StreamName name, Runnable change) {
+        begin(name);
+        try {
+            change.run();
+        } finally {
+            end(name);
+        }
+    }
+
     private void add(StreamName name, int difference) {
         if (!counts.isEmpty() && isListed(name)) {
             counts.replaceAll((prefix, count) -> name.value().startsWith(prefix) ? count + difference : count);
@@ -50,7 +60,7 @@ final class PrefixCounts {
     }
 
     private boolean isListed(StreamName name) {
-        KeeperStream stream = name.isHidden() ? null : directory.find(name);
+        KeeperStream stream = name.isHidden() ? null : directory.findKnown(name);
         return stream != null && StreamList.shows(stream);
     }
 

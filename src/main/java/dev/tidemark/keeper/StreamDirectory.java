@@ -107,6 +107,9 @@ public final class StreamDirectory implements Streams {
     /** Null until the shard has a collection. */
     volatile @Nullable CollectionHooks collectionHooks;
 
+    /** Null unless the start has found a stream whose name it couldn't read. */
+    private volatile @Nullable Unnamed unnamed;
+
     /** Null until the shard has its reads. */
     volatile @Nullable FollowerWait followers;
 
@@ -175,6 +178,18 @@ public final class StreamDirectory implements Streams {
         KeeperStream stream = stream(entry, /* isNew= */ false);
         awake.put(stream.name().value(), stream);
         count.addAnyway(stream);
+    }
+
+    /** The streams whose names the start couldn't read. No call blocks. */
+    public interface Unnamed {
+        boolean has(StreamName name);
+
+        /** Passes the stream of this name to {@link #found}, unless that has happened. One call at a time. */
+        void add(StreamName name);
+    }
+
+    public void alsoFind(Unnamed streams) {
+        unnamed = streams;
     }
 
     /**
@@ -361,6 +376,16 @@ public final class StreamDirectory implements Streams {
 
     @Override
     public @Nullable KeeperStream find(StreamName name) {
+        Unnamed others = unnamed;
+        if (others != null && others.has(name) && findKnown(name) == null) {
+            listed.whileChanging(name, () -> others.add(name));
+        }
+        return findKnown(name);
+    }
+
+    /** Like {@link #find}, without the {@link Unnamed} streams. */
+    @Nullable
+    KeeperStream findKnown(StreamName name) {
         KeeperStream stream = awake.get(name.value());
         IdleStreams others = idle;
         return stream != null || others == null ? stream : others.find(name);
@@ -514,8 +539,19 @@ public final class StreamDirectory implements Streams {
     public Future<Void> beginSequence(LiveStream stream) {
         return stream.isSequenced()
                 ? Future.succeededFuture()
-                : catalog.revise(
-                        ((KeeperStream) stream).entry, record -> record.withEventsFormat(StoredFormat.DURABLE_STREAMS));
+                : beginEventsFormat((KeeperStream) stream, StoredFormat.DURABLE_STREAMS, 0);
+    }
+
+    /** Stores in a stream's record that its events may have a format, before the append of so many bytes. */
+    Future<Void> beginEventsFormat(KeeperStream stream, int format, long bytes) {
+        Supplier<Future<Void>> write = () -> catalog.revise(stream.entry, record -> record.withEventsFormat(format));
+        return stream.record().storedFormat() >= format ? write.get() : ifAppendFits(bytes, write);
+    }
+
+    /** Runs a step that may begin a stored format for an append, unless the disk would refuse that append. */
+    <T> Future<T> ifAppendFits(long bytes, Supplier<Future<T>> step) {
+        Problem refusal = keepers.diskRefusal(bytes);
+        return refusal == null ? step.get() : Future.failedFuture(refusal);
     }
 
     @Override

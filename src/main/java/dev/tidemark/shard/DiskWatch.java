@@ -186,8 +186,8 @@ public final class DiskWatch {
         if (room.status() == Status.FAILING || faults.isEmpty()) {
             return room;
         }
-        List<ArchiveFaults.Fault> all = faults.all();
-        String named = all.stream().limit(FILES_NAMED).map(Object::toString).collect(Collectors.joining("; "));
+        List<String> all = faults.descriptions();
+        String named = all.stream().limit(FILES_NAMED).collect(Collectors.joining("; "));
         String more = all.size() > FILES_NAMED ? "; and " + (all.size() - FILES_NAMED) + " more" : "";
         return new State(
                 Status.WARNING,

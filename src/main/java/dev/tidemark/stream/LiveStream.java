@@ -212,6 +212,7 @@ public interface LiveStream {
     /**
      * Like {@link #wholeThrough}, but null unless the stream has followers, and its keeper lacks the connection to Redis.
      * Followers that didn't park would have kept the stream open. It can't be opened now, so its archive stands in.
+     * It also stands in without followers while the disk is full, so that an operator can save the stream.
      */
     default @Nullable Position standsInThrough() {
         return null;

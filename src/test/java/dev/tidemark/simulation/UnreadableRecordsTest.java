@@ -1,18 +1,24 @@
 package dev.tidemark.simulation;
 
 import static dev.tidemark.simulation.Plan.Kind.CLUSTER;
+import static dev.tidemark.simulation.Plan.Kind.SERVER;
 import static dev.tidemark.simulation.Plan.Kind.SERVER_WITH_TIER;
 import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.play;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.archive.Archive;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.livelog.FakeLiveLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -20,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A stream without a readable record keeps its name, and takes no other stream's. */
 class UnreadableRecordsTest {
     private static final String QUEUE = "archive.young_bytes=2KiB";
+    private static final String LONG_NAME = "Ü".repeat(60);
 
     private static void assertRefused(ShardScene s, String stream) {
         assertTrue(s.has(stream));
@@ -92,6 +99,97 @@ class UnreadableRecordsTest {
             describe(s, id, s.world.redis.registry().get(id.name()).replace("stripes", "strides"));
             s.start();
             s.assertWhole("orders", "1", "2");
+        });
+    }
+
+    /** Stops a server, empties its Redis, and returns the file with the record of a stream that has one event. */
+    private static Path stopWith(ShardScene s, String stream) throws IOException {
+        s.archive(stream, "1");
+        StreamId id = s.kept(stream).id();
+        s.stop();
+        s.world.redis.restore(new FakeLiveLog().image());
+        return Archive.folderOf(Path.of("archive"), id).resolve(StreamRecords.FILE);
+    }
+
+    private static String health(ShardScene s) {
+        return s.figures().disk().state().detail();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStreamWithACutFolderNameKeepsItsName(boolean isNameLegible) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.archive("other", "a");
+            Path record = stopWith(s, LONG_NAME);
+            String intact = Files.readString(s.directory().resolve(record));
+            Files.writeString(s.directory().resolve(record), isNameLegible ? intact.replace("}", "") : "");
+            s.start();
+
+            assertEquals(isNameLegible ? 2 : 1, s.site.owner.shard().streams().count(List.of("")));
+            assertTrue(
+                    health(s)
+                            .contains(
+                                    isNameLegible
+                                            ? LONG_NAME
+                                            : record.getParent().toString()),
+                    health(s));
+            assertRefused(s, LONG_NAME);
+            var unused = assertThrows(Throwable.class, () -> s.append(LONG_NAME, "2"));
+            assertEquals(2, s.site.owner.shard().streams().count(List.of("")));
+            s.archive(LONG_NAME + "2", "b");
+
+            s.stop();
+            Files.writeString(s.directory().resolve(record), intact);
+            s.start();
+            assertEquals(List.of("1"), s.read(LONG_NAME).events());
+        });
+    }
+
+    @Test
+    void aStreamWithACutFolderNameCanBeGivenUp() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            Path record = stopWith(s, LONG_NAME);
+            Files.writeString(s.directory().resolve(record), "");
+            s.start();
+
+            s.delete(LONG_NAME);
+            s.run(5_000);
+
+            assertFalse(s.has(LONG_NAME));
+            assertEquals("", health(s));
+            s.archive(LONG_NAME, "new");
+            s.stopAndStart();
+            s.assertWhole(LONG_NAME, "new");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEditedRecordIsRefusedWithItsRemedy(boolean isInRedis) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.archive("orders", "0");
+            Runnable refill = s.world.saveRedis();
+            Path record = stopWith(s, "orders");
+            if (isInRedis) {
+                refill.run();
+            }
+            Path file = s.directory().resolve(record);
+            Files.writeString(file, Files.readString(file).replace("\n", "\r\n"));
+            s.start();
+
+            String response =
+                    assertThrows(Throwable.class, () -> s.append("orders", "2")).getMessage();
+            for (String text : List.of(response, health(s))) {
+                assertTrue(text.contains("remove the line with the checksum"), text);
+                assertFalse(text.contains("partial copy") || text.contains("delete"), text);
+            }
+            s.archive("other", "a");
+
+            s.stop();
+            file = s.directory().resolve(record);
+            Files.writeString(file, Files.readString(file).replaceFirst(".*checksum.*\r\n", ""));
+            s.start();
+            assertEquals(List.of("0", "1"), s.read("orders").events());
         });
     }
 

@@ -288,9 +288,11 @@ final class SharedWriter {
      */
     private long reserveBytes(Change change, @Nullable EntryHeader before, @Nullable EntryHeader next) {
         boolean creates = before == null && next != null && next.kind() == EntryHeader.Kind.STREAM;
-        return creates || change.bytes() > 0
-                ? DiskReserve.GROWTH_BYTES
-                : Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
+        return creates || change.bytes() > 0 ? DiskReserve.GROWTH_BYTES : changeReserveBytes();
+    }
+
+    long changeReserveBytes() {
+        return Math.min(DiskReserve.CHANGE_BYTES, DiskReserve.COMPACTION_BYTES + 2 * rows.liveBytes);
     }
 
     /**

@@ -120,6 +120,7 @@ final class SliceWriter {
         // which makes that a long file. begin() first raises the data directory's format, so that releases without long
         // files refuse the directory.
         if (cycle != appended.cycle && fitsIntoNewestFile(first, events, bytes)) {
+            throwIfFull(bytes, files.reserveBytes());
             archive.longFiles().begin();
             cycle = appended.cycle;
         }
@@ -286,6 +287,12 @@ final class SliceWriter {
         return folder.rule().last(cycleFor(first));
     }
 
+    private void throwIfFull(long bytes, long reserveBytes) {
+        if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
+            throw DiskReserve.refusal(reserveBytes, folder.toString());
+        }
+    }
+
     /**
      * Reserves space for the next excerpts in the file of {@code cycle}, and creates the file if it is new. In a long
      * file, each day begins like a new file: with an fsync of all earlier days, on which {@link Recovery} relies, and
@@ -297,9 +304,7 @@ final class SliceWriter {
      * @param reserveBytes the disk space that must stay free after the write
      */
     private void prepare(int cycle, Position key, int excerpts, long bytes, long reserveBytes) throws IOException {
-        if (archive.disk().usableBytes(folder.path()) < bytes + reserveBytes) {
-            throw DiskReserve.refusal(reserveBytes, folder.toString());
-        }
+        throwIfFull(bytes, reserveBytes);
         // The queue library uses the newest file's header also when it ends that file.
         if (appended.cycle != RollFiles.NONE && !folder.hasSafeOffsets(appended.cycle)) {
             throw new ArchiveException(

@@ -217,6 +217,11 @@ public final class MemoryBudget {
         diskLeft = room(leftBytes);
     }
 
+    /** False if the disk of the server's own Redis is too full for an append of this size. */
+    public boolean hasDiskRoomFor(long bytes) {
+        return diskLeft.get() >= Math.max(1, bytes);
+    }
+
     public String diskTrouble() {
         return diskTrouble;
     }

@@ -7,6 +7,7 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.archive.shared.QueueHost;
 import dev.tidemark.archive.shared.SharedQueue;
 import dev.tidemark.catalog.Catalog;
+import dev.tidemark.catalog.CatalogEntry;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.erase.ErasureTargets;
@@ -44,7 +45,6 @@ import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -255,13 +255,17 @@ public class DiskStorage implements Storage {
         this.streams = streams;
         this.retention = retention;
         StreamRecords.Listing listing = dependencies.opened().listing();
-        listing.absent().forEach(dependencies.opened().archive()::markAbsent);
-        Stream.concat(listing.streams().stream(), listing.absent().stream())
-                .map(catalog::entryFor)
-                .forEach(entry -> {
-                    folders.found(entry);
-                    streams.found(entry);
-                });
+        Consumer<StreamRecord> found = record -> {
+            CatalogEntry entry = catalog.entryFor(record);
+            folders.found(entry);
+            streams.found(entry);
+        };
+        listing.streams().forEach(found);
+        AbsentStreams absent = new AbsentStreams(listing, dependencies.opened().archive(), found);
+        if (absent.addNamed()) {
+            streams.alsoFind(absent);
+        }
+        catalog.checkRoomWith(new RecordRoom(dependencies, young.queue()));
         young.addTo(
                 streams, new StreamKeys(dependencies.liveLog(), this::beforeIdle, this::leftInRedis), new ForQueue());
     }

@@ -1,8 +1,11 @@
 package dev.tidemark.archive.data;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.support.Command;
+import dev.tidemark.support.HeaderSample;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.ServerProcess;
 import dev.tidemark.support.Waiting;
@@ -13,6 +16,7 @@ import dev.tidemark.support.jvm.FreshJvms;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.net.http.HttpRequest;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -177,6 +181,82 @@ class FullDiskIT {
             Files.delete(data.resolve("ballast"));
             eventually("appends resume", () -> api.append("kept", List.of("1")).status() == 201);
             assertEquals(404, api.get(Api.stream("first")).status());
+        }
+    }
+
+    @Test
+    @Nightly
+    void anIdleStreamIsExportedWithNoByteFree() throws IOException {
+        Path data = dir.resolve("data");
+        Map<String, String> settings = Map.of(YOUNG_BYTES, "64KiB", "TIDEMARK_MEMORY_IDLE_AFTER", "1s");
+        try (MountedDisk disk = MountedDisk.on(data, 200);
+                ServerProcess server = ServerProcess.start(data, settings)) {
+            Api api = server.api();
+            List<String> streams = List.of("first", "second");
+            for (String stream : streams) {
+                assertEquals(201, api.append(stream, List.of("1", "2", "3")).status());
+                assertEquals(200, api.fold(stream).status());
+            }
+            eventually("idle streams", () -> api.get("/metrics").text().contains("tidemark_streams_idle 2"));
+            eventually("a full disk", () -> {
+                disk.fillCompletely();
+                return api.get("/health/ready").text().contains("appends are refused");
+            });
+
+            for (String stream : streams) {
+                if (stream.equals("second") && server.redis().isPresent()) {
+                    server.killRedis();
+                }
+                disk.fillCompletely();
+                String exported = new String(
+                        Command.against(server.url(), "export", stream)
+                                .succeeded()
+                                .out(),
+                        StandardCharsets.UTF_8);
+                assertEquals(3, exported.lines().count(), exported);
+                Api.Answer read = api.get(Api.stream(stream) + "/events");
+                assertTrue(new JsonObject(read.text()).getBoolean("complete"), read::text);
+            }
+
+            Files.delete(data.resolve("ballast"));
+            eventually(
+                    "appends resume", () -> api.append("second", List.of("4")).status() == 201);
+            assertEquals(4, api.events(Api.stream("second") + "/events").size());
+        }
+    }
+
+    @Test
+    void aRefusedAppendOrGroupBeginsNoFormat() throws IOException {
+        Path data = dir.resolve("data");
+        try (MountedDisk disk = MountedDisk.on(data, 200);
+                ServerProcess server = ServerProcess.start(data, Map.of(YOUNG_BYTES, "none"))) {
+            Api api = server.api();
+            for (String stream : List.of("plain", "grouped")) {
+                assertEquals(201, api.append(stream, List.of("1")).status());
+                assertEquals(200, api.fold(stream).status());
+            }
+            assertEquals(201, new GroupCaller(api, "grouped", "g").put("{}").status());
+            Path ballast = disk.fill(70L << 20);
+            eventually("a full disk", () -> api.get("/health/ready").text().contains("appends are refused"));
+            String id = Files.readString(data.resolve("id"));
+            byte[] withHeaders = HeaderSample.lines(HeaderSample.ALL).getBytes(StandardCharsets.UTF_8);
+            String filter = JsonObject.of("filter", HeaderSample.FILTER).encode();
+
+            for (Api.Answer refused : List.of(
+                    api.append("plain", HeaderSample.TYPE, withHeaders),
+                    api.append("plain", HeaderSample.TYPE, "{\"finish\":\"done\"}".getBytes(StandardCharsets.UTF_8)),
+                    new GroupCaller(api, "plain", "h").put(filter),
+                    new GroupCaller(api, "grouped", "h").put(filter))) {
+                assertEquals(503, refused.status(), refused::text);
+                assertTrue(refused.text().contains("nearly full"), refused::text);
+            }
+
+            assertEquals(id, Files.readString(data.resolve("id")));
+            Files.delete(ballast);
+            eventually(
+                    "appends resume",
+                    () -> api.append("plain", HeaderSample.TYPE, withHeaders).status() == 201);
+            assertNotEquals(id, Files.readString(data.resolve("id")));
         }
     }
 
