@@ -306,23 +306,23 @@ class UnseenQueueSegmentsTest {
     @ValueSource(ints = {1, 2})
     void theNextOwnerDeletesTheSegmentsThatACompactionHasLeft(int compactions) throws Exception {
         play(SERVER_WITH_TIER, SETTINGS, s -> {
-            s.world.refusedWrites = "delete .*\\.seg";
+            Map<String, byte[]> left = new TreeMap<>();
             for (int i = 0; i < compactions; i++) {
                 upload(s, "passing", "<<passing" + i + ">>");
                 s.killAndStart();
                 upload(s, "known", "event");
+                left.putAll(segments(s));
                 s.delete("passing");
                 s.run(60_000);
             }
             s.kill();
-            s.world.refusedWrites = "";
+            s.world.bucket.putAll(left);
             assertTrue(tierHas(s, "<<passing0>>"));
 
             move(s);
             s.run(5_000);
 
-            assertFalse(tierHas(s, "<<passing0>>") || tierHas(s, "<<passing1>>"));
-            assertEquals("", s.figures().tier().warning());
+            assertGone(s, left);
         });
     }
 
