@@ -20,6 +20,7 @@ import dev.tidemark.livelog.FakeLiveLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -245,6 +246,35 @@ class KeptInTierTest {
             s.world.bucket.keySet().removeAll(late);
             s.run(70_000);
             assertEquals("", s.figures().tier().warning());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aRecordThatAListingLackedStaysOnlyIfItHasMore(boolean hasMore) throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS, s -> {
+            s.archive("orders", "1");
+            s.stopAndStart();
+            Map<String, byte[]> older = new TreeMap<>(s.objects("s/"));
+            s.create("orders", Map.of("live_max_events", 7));
+            if (hasMore) {
+                s.call(backend -> backend.erasures().before(new StreamName("orders"), s.world.time.wallMs()));
+            }
+            s.stop();
+            Map<String, byte[]> unlisted = new TreeMap<>(s.objects("s/"));
+            unlisted.keySet().removeIf(name -> older.containsKey(name) || !name.endsWith(".json"));
+            s.world.bucket.keySet().removeAll(unlisted.keySet());
+            s.world.bucket.putAll(older);
+            s.objects("contents/").clear();
+            s.startFromTier();
+            for (int events = 8; events < 12; events++) {
+                s.create("orders", Map.of("live_max_events", events));
+            }
+            s.stop();
+            s.world.bucket.putAll(unlisted);
+            s.start();
+            s.run(10_000);
+            assertEquals(hasMore, s.world.bucket.containsKey(Collections.max(unlisted.keySet())));
         });
     }
 

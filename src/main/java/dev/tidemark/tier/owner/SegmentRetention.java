@@ -1,8 +1,10 @@
 package dev.tidemark.tier.owner;
 
+import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.FileRule;
 import dev.tidemark.event.RetentionRules;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.Restore;
@@ -22,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The {@link RetentionRules} decide, as on the local disk. The tier can't just follow the local files, because a server
  * that has started from the tier has only the newest events. But no event is removed from the tier while the local disk
- * has it, and the segments of the newest day or hour stay. Each segment counts as long, because its name doesn't show its
- * first event. Only the segments of a file that has expired on the disk go together, like that file.
+ * has it, and the segments of the newest day or hour stay. A segment counts as long, because its events may have lain in a long
+ * file. Two kinds go together, like their file: the segments of a file that has expired on the disk, and those of one
+ * hourly file.
  *
  * <p>Segments also go if all their events are erased, or if they lie below the stream's <i>cut</i>. That position is
  * decided elsewhere: by the head for the members of a spread stream, and by a compaction for the shared queue.
@@ -56,7 +59,8 @@ final class SegmentRetention {
      * @param localBegin everything up to here is gone from the local disk
      * @param localExpired retention is known to have removed the local files up to here
      */
-    int expired(TierUpload.Source stream, SegmentChain segments, Position localBegin, Position localExpired) {
+    int expired(TierUpload.Source stream, TierIndex.Copied copy, Position localBegin, Position localExpired) {
+        SegmentChain segments = copy.segments();
         // Journals and the shared queue have no limits. Their cut shows which segments are outdated.
         boolean isHidden = stream.id().name().isHidden();
         if (!isHidden
@@ -84,7 +88,7 @@ final class SegmentRetention {
         }
         // overLimits() sets this field if it needs a foot that isn't read yet. Its result is then discarded.
         unread = null;
-        int gone = isHidden ? free : overLimits(stream, segments, free, localExpired);
+        int gone = isHidden ? free : overLimits(stream, copy, free, localExpired);
         // Segments with only erased events go too.
         while (gone < free && !segments.parts().get(gone).range().through().isAfter(stream.erased())) {
             gone++;
@@ -97,11 +101,12 @@ final class SegmentRetention {
      *
      * @param free the maximum number of segments that may be removed
      */
-    private int overLimits(TierUpload.Source stream, SegmentChain segments, int free, Position localExpired) {
+    private int overLimits(TierUpload.Source stream, TierIndex.Copied copy, int free, Position localExpired) {
         RetentionRules limits = RetentionRules.of(stream.settings(), clock.retentionMs());
         FileRule rule = new FileRule(stream.settings().roll(), stream.id().generation());
-        List<SegmentChain.Part> parts = segments.parts();
-        long bytes = segments.bytes();
+        List<SegmentChain.Part> parts = copy.segments().parts();
+        long bytes = copy.segments().bytes();
+        boolean isHourly = stream.settings().roll() == StreamSettings.Roll.HOURLY;
         int gone = 0;
         // Each iteration looks at the segments of one roll file, from "gone" up to "end".
         while (gone < free && unread == null) {
@@ -115,7 +120,13 @@ final class SegmentRetention {
             }
             Position last = parts.get(end - 1).range().through();
             Position newest = new Position(rule.newestMs(file, last), 0);
-            boolean goesAsFile = !last.isAfter(localExpired) && limits.mayRemove(newest, bytes);
+            CopiedPages.Start start = copy.start();
+            Position first = gone == 0 && start != null
+                    ? start.earliest()
+                    : parts.get(gone).range().after();
+            boolean isFile =
+                    !last.isAfter(localExpired) || (isHourly && rule.idsTellTime() && rule.fileOf(first) == file);
+            boolean goesAsFile = isFile && limits.mayRemove(newest, bytes);
             for (; gone < end; gone++) {
                 SegmentChain.Part part = parts.get(gone);
                 long size = part.object().bytes();

@@ -727,8 +727,7 @@ class TierObjects {
      */
     int expired(TierUpload.Source source, SegmentRetention retention) {
         ArchiveReader archive = source.archive().get();
-        return retention.expired(
-                source, index.of(source.id()).segments(), localBegin(archive), expiredThrough(archive));
+        return retention.expired(source, index.of(source.id()), localBegin(archive), expiredThrough(archive));
     }
 
     /** Removes the segments that are {@link #expired}, and returns their bytes. */

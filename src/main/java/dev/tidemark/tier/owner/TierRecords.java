@@ -17,9 +17,13 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The records of the streams in the tier, and the removal of deleted streams. Calls block; one thread at a time for each stream. */
 final class TierRecords {
+    private static final Logger LOG = LoggerFactory.getLogger(TierRecords.class);
+
     private final ObjectStore store;
     private final TierWriter writer;
     private final TierDeletions deletions;
@@ -47,9 +51,29 @@ final class TierRecords {
     /** Adds a record from a listing. Records must come in the order of their names. */
     void listed(StreamObjects stream, ObjectStore.Stored record) {
         Newest older = newest.put(stream, new Newest(record, null));
-        if (older != null) {
+        if (older != null && isReplaced(stream, older.object(), record)) {
             deletions.soon(older.object().name());
         }
+    }
+
+    /** False if a later owner may have stored its record without knowing the earlier one, which its listing lacked. */
+    private boolean isReplaced(StreamObjects stream, ObjectStore.Stored earlier, ObjectStore.Stored later) {
+        if (StreamObjects.epochOfRecord(earlier.name()) == StreamObjects.epochOfRecord(later.name())) {
+            return true;
+        }
+        try {
+            StreamRecord old = stream.parseRecord(earlier.name(), StreamObjects.text(store, earlier));
+            StreamRecord next = stream.parseRecord(later.name(), StreamObjects.text(store, later));
+            if (next.deleted()
+                    || (old.revision() <= next.revision()
+                            && old.erasure().stamp() <= next.erasure().stamp())) {
+                return true;
+            }
+            LOG.warn("{} stays in the tier, because it has settings or erasures that the stream lacks", earlier.name());
+        } catch (IOException e) {
+            LOG.debug("{} stays for now: {}", earlier.name(), e.getMessage());
+        }
+        return false;
     }
 
     Set<StreamObjects> streams() {
