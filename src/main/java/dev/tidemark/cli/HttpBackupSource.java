@@ -121,13 +121,27 @@ record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements 
     }
 
     @Override
-    public boolean isGone(StreamName stream) {
+    public Generation generation(StreamName stream) throws IOException {
+        Generation generation = Generation.parseOrNull(
+                translatingErrors(() -> client.seam(stream.value()).generation()));
+        if (generation == null) {
+            throw new IOException("the server's response has no generation");
+        }
+        return generation;
+    }
+
+    /** True only if the server reports that it has no such stream. */
+    boolean isGone(StreamName stream) {
         try {
             var unused = client.seam(stream.value());
             return false;
         } catch (TidemarkException e) {
-            return e.type().equals("urn:tidemark:problem:not_found");
+            return isNotFound(e);
         }
+    }
+
+    private static boolean isNotFound(TidemarkException failure) {
+        return failure.type().equals("urn:tidemark:problem:not_found");
     }
 
     private static Map<String, String> query(StreamName name, int member) {
@@ -173,6 +187,6 @@ record HttpBackupSource(TidemarkClient client, AtomicLong lastRunMs) implements 
         if (failure.status() == 0) {
             throw new Unreachable(failure);
         }
-        return new IOException(failure.getMessage(), failure);
+        return isNotFound(failure) ? new NotFound(failure) : new IOException(failure.getMessage(), failure);
     }
 }

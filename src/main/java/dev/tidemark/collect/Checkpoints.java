@@ -6,6 +6,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.keeper.JournalDirectory;
 import dev.tidemark.keeper.KeeperStream;
+import dev.tidemark.read.PositionRange;
 import dev.tidemark.stream.Appends;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -46,7 +47,7 @@ final class Checkpoints {
         dueNs = ports.clock().monotonicNs();
     }
 
-    /** The newest whole checkpoint; an empty one if there is none. */
+    /** The newest whole checkpoint, if the collection fits it; otherwise an empty one. */
     Future<Checkpoint.Search> find() {
         Generation generation = collection.id().generation();
         KeeperStream journal = ports.streams().find(collection.name().checkpoints());
@@ -66,7 +67,22 @@ final class Checkpoints {
                         failure instanceof Problem problem && !problem.kind().retryable()
                                 ? Future.succeededFuture()
                                 : Future.failedFuture(failure))
-                .map(ended -> search.isWhole ? search : new Checkpoint.Search(generation));
+                .compose(ended -> search.isWhole ? hasHad(search.through) : Future.succeededFuture(false))
+                .map(fits -> fits ? search : new Checkpoint.Search(generation));
+    }
+
+    /**
+     * True if the collection has a copy, or a gap or an erasure in its place. A restore may have a checkpoint that is
+     * newer than its collection. The collection's end doesn't show that once further copies have followed.
+     */
+    private Future<Boolean> hasHad(Position copy) {
+        if (collection.erasure().covers(copy)) {
+            return Future.succeededFuture(true);
+        }
+        return collection
+                .open()
+                .compose(opened -> ports.page(collection, new PositionRange(copy.previous(), copy, 1, false), 1))
+                .map(page -> !page.events().isEmpty() || !page.gaps().isEmpty());
     }
 
     void copied(long bytes) {

@@ -165,10 +165,12 @@ final class BackupPromises {
             RestoredStream found = restored.get(stream.kind.stream);
             boolean stays = staying.stream().anyMatch(part -> part.id().equals(stream.id))
                     && (losses == model.losses() || !stream.mayBeGone);
-            boolean isComplete = stays && !claims.incomplete.contains(stream.kind.stream.value());
+            boolean isClaimed = !claims.incomplete.contains(stream.kind.stream.value());
             if (found == null || !found.record().id().equals(stream.id)) {
-                world.check(!isComplete, "the backup lacks %s", stream.id);
+                world.check(!(stays && isClaimed), "the backup lacks %s", stream.id);
             } else {
+                // A stream that was deleted during the run is either left out, or as complete as any other.
+                boolean isComplete = isClaimed && (stays || losses == model.losses());
                 world.check(!owed.isGone || stream.mayReturn, "the backup brings %s back", stream.id);
                 checkEvents(stream, owed, found, isComplete);
                 if (isComplete) {
@@ -337,10 +339,11 @@ final class BackupPromises {
         Map<Part, Restore.BackedUpStream> backed = backed();
         List<Part> staying = staying();
         backed.keySet().forEach(part -> checkIsWanted(part, staying, claims));
-        for (Part part : staying) {
+        for (Part part : seen.keySet()) {
             StreamRecord record = seen.get(part).record;
             Restore.BackedUpStream found = backed.get(part);
-            if (claims.incomplete.contains(part.id().name().owner().value())) {
+            if (claims.incomplete.contains(part.id().name().owner().value())
+                    || !(staying.contains(part) || isKept(part, backed.keySet()))) {
                 continue;
             }
             world.check(found != null, "the backup lacks %s", part);
@@ -367,6 +370,11 @@ final class BackupPromises {
                     end);
             checkBlanks(part, record);
         }
+    }
+
+    /** True if a restore has a part, whatever has become of it on the server. Members go with their stream. */
+    private static boolean isKept(Part part, Set<Part> backed) {
+        return backed.contains(new Part(part.id(), BackupSource.WHOLE));
     }
 
     /** A stream or journal of an earlier run is marked as deleted once the server lacks it. */

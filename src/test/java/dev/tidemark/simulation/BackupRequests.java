@@ -3,6 +3,7 @@ package dev.tidemark.simulation;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.StoredFormat;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
@@ -137,13 +138,17 @@ final class BackupRequests implements BackupSource {
     }
 
     private String record(StreamName name, int member) throws IOException {
-        return body(ask(
+        AsyncResult<String> record = ask(
                 name,
                 member,
                 "record",
                 backend -> backend.reads()
                         .copy(name, Position.ZERO)
-                        .compose(copy -> copy.record().transform(Future::succeededFuture))));
+                        .compose(copy -> copy.record().transform(Future::succeededFuture)));
+        if (record.cause() instanceof Problem problem && Problem.isNotFound(problem)) {
+            throw new NotFound(problem);
+        }
+        return body(record);
     }
 
     @Override
@@ -227,13 +232,9 @@ final class BackupRequests implements BackupSource {
     }
 
     @Override
-    public boolean isGone(StreamName stream) {
-        try {
-            var unused = ask(stream, WHOLE, "seam", backend -> backend.reads().seam(stream));
-            return false;
-        } catch (IOException | Unreachable refused) {
-            return Problem.isNotFound(refused.getCause());
-        }
+    public Generation generation(StreamName stream) throws IOException {
+        return ask(stream, WHOLE, "seam", backend -> backend.reads().seam(stream))
+                .generation();
     }
 
     private <T> T ask(StreamName name, int member, String what, Function<Backend, Future<T>> request)
@@ -261,7 +262,7 @@ final class BackupRequests implements BackupSource {
             }
             if (response.cause() instanceof Problem problem
                     && (attempt == ATTEMPTS || !problem.kind().retryable())) {
-                throw new IOException(problem.detail(), problem);
+                throw Problem.isNotFound(problem) ? new NotFound(problem) : new IOException(problem.detail(), problem);
             }
             if (attempt == ATTEMPTS) {
                 throw new Unreachable(new IllegalStateException(what + " gets no response"));

@@ -39,6 +39,7 @@ import java.util.function.Supplier;
 final class Backups {
     private static final String NOTE = "unfinished-run.txt";
     private static final String BRANCHED = "history differs";
+    private static final String DELETED = "deleted during this run";
     private static final String HOLE = "no longer has the events";
 
     private final World world;
@@ -58,6 +59,9 @@ final class Backups {
 
     /** The warnings of all runs, and the notes of restores. */
     final List<String> warnings = new ArrayList<>();
+
+    /** A stream outside the model that a script deletes during runs. */
+    String mayBeDeleted = "";
 
     /** Those of the newest run. */
     private BackupPromises promises;
@@ -155,6 +159,11 @@ final class Backups {
         return job.failures() == 0;
     }
 
+    /** A stream or journal in the last restore; null if that lacks it. */
+    RestoredStream restored(StreamName name) {
+        return restored.get(name);
+    }
+
     private boolean isRestored(StreamId id) {
         return restored.values().stream()
                 .anyMatch(stream -> stream.record().id().equals(id));
@@ -166,7 +175,7 @@ final class Backups {
         restored = Map.of();
     }
 
-    /** Only retention makes a hole, and only a fault or a deletion keeps a stream from being copied. */
+    /** Only retention makes a hole, and only a fault keeps a stream from being copied. A deletion is no failure. */
     private void checkNote(String note, long beganMs) {
         world.comment(note);
         String name = note.replaceFirst("^member \\d+ of ", "").split(" ", 2)[0];
@@ -174,7 +183,13 @@ final class Backups {
                 .anyMatch(stream -> note.contains(stream.kind.stream.value())
                         && (stream.mayBeGone || stream.kind == StreamKind.EXPIRING)
                         && (!stream.isGone || stream.changedMs >= beganMs));
-        if (note.contains(HOLE)) {
+        if (note.contains(DELETED)) {
+            world.note("streams that a backup leaves out");
+            world.check(
+                    beganMs < site.calmSinceMs() || wasReplaced || name.equals(mayBeDeleted),
+                    "without a cause, %s",
+                    note);
+        } else if (note.contains(HOLE)) {
             world.note("holes in backups");
             holes.add(name);
             world.check(
@@ -183,10 +198,10 @@ final class Backups {
                     note);
         } else if (note.contains(BRANCHED)) {
             world.note("backups of a branched history");
-            world.check(model.hasLostData() || wasReplaced, "without a cause, %s", note);
+            world.check(model.hasLostData(), "without a cause, %s", note);
         } else {
             world.note("streams that a backup leaves out");
-            world.check(beganMs < site.calmSinceMs() || wasReplaced, "without a fault, %s", note);
+            world.check(beganMs < site.calmSinceMs(), "without a fault, %s", note);
         }
     }
 

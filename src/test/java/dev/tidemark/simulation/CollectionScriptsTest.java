@@ -31,6 +31,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -313,6 +314,36 @@ class CollectionScriptsTest {
             s.loseRedisWithTheOwner();
             assertCopies(s, "a b");
             assertEquals(1, content(s).gaps.size());
+        });
+    }
+
+    /** A copy of a backup that is made during a run may have the collection of the run before. */
+    @Test
+    void aCheckpointBeyondTheEndOfARestoredCollectionIsIgnored() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            collect(s);
+            s.append("o/1", "a");
+            awaitCheckpoint(s);
+            Backups backups = new Backups(s.world, s.site, s.model, s.writers);
+            backups.complete();
+            Predicate<String> isOlder = name -> name.startsWith("s/all/") || name.startsWith("contents/");
+            Map<String, byte[]> older = new TreeMap<>(backups.objects());
+            older.keySet().removeIf(isOlder.negate());
+            s.append("o/1", "b");
+            assertCopies(s, "a b");
+            s.stopAndStart();
+            awaitCheckpoint(s);
+            backups.complete();
+            backups.objects().keySet().removeIf(isOlder);
+            backups.objects().putAll(older);
+
+            backups.restore(true);
+            s.start();
+            assertCopies(s, "a b");
+            s.append("o/1", "c");
+            assertCopies(s, "a b c");
+            s.killAndStart();
+            assertCopies(s, "a b c");
         });
     }
 

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link #markMissingAsDeleted} stores tombstones for the streams that the server doesn't have any more.
  *   <li>For each stream, {@link #add} stores the segments after {@link #through}, and {@link #record} the record.
  *   <li>{@link #repair} fetches ranges again that an earlier run had, or should have had.
+ *   <li>{@link #markAsDeleted} stores the tombstone of a stream that is deleted before its copy is complete.
  *   <li>{@link #storeList} lists what the backup should hold now.
  *   <li>{@link #holes} and {@link #warnings} report what the backup lacks.
  * </ol>
@@ -64,7 +65,7 @@ public final class Backup {
     private final ObjectStore store;
 
     /** The state of each generation of a stream or journal, by its folder in the store. */
-    private final Map<String, BackupFolder> streams = new TreeMap<>();
+    private final NavigableMap<String, BackupFolder> streams = new TreeMap<>();
 
     /** Messages about the holes that this run has found, including those in members. */
     private final Set<String> holes = new LinkedHashSet<>();
@@ -192,21 +193,18 @@ public final class Backup {
         there.forEach(stream -> gone.remove(StreamObjects.of(stream).folder()));
         List<StreamRecord> records = new ArrayList<>();
         for (String name : gone) {
-            BackupFolder folder = known(new StreamObjects(name));
-            StreamRecord record = folder.readRecord(store);
+            StreamRecord record = recordOfDeleted(known(new StreamObjects(name)));
             if (record != null) {
                 records.add(record);
-            } else if (folder.record != null) {
-                report(folder.record.name() + " is damaged, and the server doesn't have that stream any more."
-                        + " Remove " + name + " if nobody needs its events");
             }
         }
         // If the server has none of the backup's streams, this is probably the wrong backup, and marking them all as
         // deleted would be harmful. Journals and streams with a lifetime vanish by themselves, so their absence alone
-        // says nothing about the server.
+        // says nothing about the server. Neither does that of a stream which an earlier run has marked.
         long count = gone.size()
                 - records.stream()
-                        .filter(record -> record.id().name().isJournal()
+                        .filter(record -> record.deleted()
+                                || record.id().name().isJournal()
                                 || record.settings().containsKey(Setting.EXPIRE_AFTER)
                                 || record.settings().containsKey(Setting.EXPIRE_AT))
                         .count();
@@ -246,6 +244,37 @@ public final class Backup {
         }
     }
 
+    /** Marks a stream with its journals as deleted, or a journal, if the server has deleted it during this run. */
+    void markAsDeleted(StreamId stream) throws IOException {
+        StreamName name = stream.name();
+        List<BackupFolder> folders = new ArrayList<>(List.of(known(StreamObjects.of(stream))));
+        for (StreamName journal :
+                name.isJournal() ? List.<StreamName>of() : List.of(name.journal(), name.checkpoints())) {
+            String prefix = StreamObjects.folderOf(journal);
+            folders.addAll(streams.subMap(prefix, prefix + Character.MAX_VALUE).values());
+        }
+        for (BackupFolder folder : folders) {
+            // The events that the deletion has taken from this run aren't damaged.
+            folder.end = folder.listed.end();
+            StreamRecord record = recordOfDeleted(folder);
+            if (record != null) {
+                storeTombstone(record);
+            }
+        }
+        withGaps.remove(name);
+        withDamage.remove(name);
+    }
+
+    /** The record of a stream that the server doesn't have; null if the backup has none, or only a damaged one. */
+    private @Nullable StreamRecord recordOfDeleted(BackupFolder folder) throws IOException {
+        StreamRecord record = folder.readRecord(store);
+        if (record == null && folder.record != null) {
+            report(folder.record.name() + " is damaged, and the server doesn't have that stream any more. Remove "
+                    + folder.names.folder() + " if nobody needs its events");
+        }
+        return record;
+    }
+
     private void storeTombstone(StreamRecord record) throws IOException {
         BackupFolder folder = known(StreamObjects.of(record.id()));
         if (folder.hasVanished()) {
@@ -271,11 +300,6 @@ public final class Backup {
         return streams.computeIfAbsent(objects.folder(), BackupFolder::new);
     }
 
-    /** The stream that a record belongs to. */
-    public static StreamId idIn(String record) throws IOException {
-        return RecordText.parse(record).id();
-    }
-
     /** Stores a stream's record, the content of its {@code stream.json}, unless the backup's newest record is equal. */
     public void record(StreamId stream, String record) throws IOException {
         StreamRecord parsed = RecordText.parse(record);
@@ -283,8 +307,7 @@ public final class Backup {
             throw new IOException("this isn't the record of " + stream + ": it was just made anew");
         }
         if (parsed.deleted()) {
-            // The next run marks the whole stream. A tombstone in one member alone would hide that member from
-            // restores.
+            // The caller marks the whole stream. A tombstone in one member alone would hide that member from restores.
             throw new IOException(stream.name() + " is just being deleted");
         }
         BackupFolder known = known(StreamObjects.of(stream));
@@ -328,17 +351,6 @@ public final class Backup {
                 stream,
                 RecordText.file(new StreamRecord(
                         head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
-    }
-
-    /**
-     * Handles a spread stream that was deleted during this run. If the backup has no cut of it yet, the stream is
-     * marked as deleted, because a restore would otherwise report damage.
-     */
-    void spreadIsGone(StreamId stream) throws IOException {
-        StreamRecord record = known(StreamObjects.of(stream)).readRecord(store);
-        if (record != null && BackupCut.newest(store, stream) == null) {
-            storeTombstone(record);
-        }
     }
 
     /**

@@ -1,19 +1,25 @@
 package dev.tidemark.tier.backup;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.catalog.RecordText;
+import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
+import dev.tidemark.event.settings.Membership;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.backup.BackupSource.Listed;
 import dev.tidemark.tier.backup.BackupSource.Part;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a backup: copies the new events and records of all streams from a {@link BackupSource} to a store. Blocks;
@@ -91,7 +97,10 @@ public final class BackupJob {
         // List all streams as incomplete first, so that even a killed run leaves a warning for a restore.
         UnfinishedRunFile.write(store, lacking);
         try {
-            for (Listed stream : streams) {
+            // Collections come last. A source that is deleted before its turn has been copied into them by then.
+            for (Listed stream : streams.stream()
+                    .sorted(Comparator.comparing(Listed::isCollection))
+                    .toList()) {
                 int failedBefore = failures;
                 backUp(stream, backup);
                 if (failures == failedBefore) {
@@ -104,24 +113,74 @@ public final class BackupJob {
         }
     }
 
+    /** Copies a stream, or marks it as deleted. The state of an earlier run would lack its last events and erasures. */
+    private void backUp(Listed stream, Backup backup) throws IOException {
+        try {
+            copyWithJournals(stream, backup);
+        } catch (Gone e) {
+            backup.markAsDeleted(stream.id());
+            listener.note(stream.id().name() + " has expired or was deleted during this run");
+        }
+    }
+
+    /** The stream that is being copied has expired or was deleted. */
+    private static final class Gone extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
+
     /**
-     * Runs a step for one stream or journal. A failure is reported and returns false, so that the other streams are
+     * Runs a step for a stream or its journal. A failure is reported and returns false, so that the other streams are
      * still copied.
      */
     @CanIgnoreReturnValue
-    private boolean attempt(StreamName name, Backup.Step step) {
+    private boolean attempt(Listed stream, StreamName name, Backup.Step step) throws Gone {
         try {
             step.run();
             return true;
         } catch (IOException e) {
-            if (!source.isGone(name.owner())) {
-                failures++;
-                listener.note(name + " isn't complete: " + e.getMessage());
-            } else if (!name.isJournal()) {
-                listener.note(name + " has expired or was deleted during this run");
+            if (isKnownToBeGone(stream)) {
+                throw new Gone();
             }
+            failures++;
+            listener.note(name + " isn't complete: " + e.getMessage());
             return false;
         }
+    }
+
+    private boolean isKnownToBeGone(Listed stream) {
+        try {
+            return isGone(stream);
+        } catch (IOException | BackupSource.Unreachable unknown) {
+            return false;
+        }
+    }
+
+    /** True if the server has deleted a stream, or has irrevocably begun to. Another stream may have its name by now. */
+    private boolean isGone(Listed stream) throws IOException {
+        StreamId id = stream.id();
+        try {
+            StreamRecord record =
+                    RecordText.parse(source.record(new Part(id, stream.members() > 1 ? 0 : BackupSource.WHOLE)));
+            Membership head = record.membership();
+            return record.deleted()
+                    || (head != null && head.state() == Membership.State.DELETING)
+                    || replaces(record.id().generation(), id);
+        } catch (BackupSource.NotFound e) {
+            return true;
+        } catch (IOException refused) {
+            // The request doesn't fit a new stream if only one of the two is spread.
+            try {
+                return replaces(source.generation(id.name()), id);
+            } catch (BackupSource.NotFound e) {
+                return true;
+            }
+        }
+    }
+
+    /** A recreated adopted key is no deletion: its old events get another name, and its groups stay. */
+    private static boolean replaces(Generation present, StreamId stream) {
+        return !present.equals(stream.generation())
+                && !(present.isAdopted() && stream.generation().isAdopted());
     }
 
     /**
@@ -134,23 +193,19 @@ public final class BackupJob {
      * <p>If the journals had new records, the stream is copied again. A group may meanwhile have passed events that the
      * first copy lacks, and a restore must have those events.
      */
-    private void backUp(Listed listed, Backup backup) throws IOException {
+    private void copyWithJournals(Listed listed, Backup backup) throws Gone {
         StreamName name = listed.id().name();
         Copy stream = new Copy(new Part(listed.id(), BackupSource.WHOLE), listed.members(), backup);
-        int failedBefore = failures;
-        if (attempt(name, stream)) {
+        if (attempt(listed, name, stream)) {
             long before = bytesStored;
-            attempt(name.journal(), () -> backUpJournal(name.journal(), BackupSource.WHOLE, backup));
+            attempt(listed, name.journal(), () -> backUpJournal(listed, name.journal(), BackupSource.WHOLE, backup));
             if (listed.isCollection()) {
-                attempt(name.checkpoints(), () -> backUpCheckpoints(name.checkpoints(), listed.members(), backup));
+                attempt(listed, name.checkpoints(), () -> backUpCheckpoints(listed, backup));
             }
             if (bytesStored > before) {
-                attempt(name, stream);
+                attempt(listed, name, stream);
             }
             stream.report();
-        } else if (failures == failedBefore && listed.members() > 1) {
-            // The copy has failed without counting as a failure, so the stream was deleted during the run.
-            backup.spreadIsGone(listed.id());
         }
     }
 
@@ -184,21 +239,45 @@ public final class BackupJob {
     }
 
     /** Copies a collection's checkpoints. Each member of a spread collection has its own. */
-    private void backUpCheckpoints(StreamName name, int members, Backup backup) throws IOException {
+    private void backUpCheckpoints(Listed collection, Backup backup) throws IOException {
+        StreamName name = collection.id().name().checkpoints();
+        int members = collection.members();
         for (int i = 0; i < members; i++) {
-            backUpJournal(name, members > 1 ? i : BackupSource.WHOLE, members > 1 ? backup.member(i) : backup);
+            backUpJournal(
+                    collection, name, members > 1 ? i : BackupSource.WHOLE, members > 1 ? backup.member(i) : backup);
         }
     }
 
-    private void backUpJournal(StreamName name, int member, Backup backup) throws IOException {
-        String record = source.journalRecord(name, member);
-        StreamId journal = record == null ? null : Backup.idIn(record);
+    private void backUpJournal(Listed owner, StreamName name, int member, Backup backup) throws IOException {
+        StreamId journal = journalOf(owner, name, member);
         backup.journal(name, journal);
-        if (journal != null) {
-            Copy records = new Copy(new Part(journal, member), 1, backup);
-            records.run();
-            records.report();
+        while (journal != null) {
+            try {
+                Copy records = new Copy(new Part(journal, member), 1, backup);
+                records.run();
+                records.report();
+                return;
+            } catch (IOException e) {
+                StreamId present = journalOf(owner, name, member);
+                if (journal.equals(present)) {
+                    throw e;
+                }
+                // The stream's groups were deleted meanwhile.
+                backup.markAsDeleted(journal);
+                journal = present;
+            }
         }
+    }
+
+    /** The journal that a stream has now; null if it has none. */
+    private @Nullable StreamId journalOf(Listed owner, StreamName name, int member) throws IOException {
+        String text = source.journalRecord(name, member);
+        // A journal doesn't name its stream's generation, and a deleted stream has none.
+        if (isGone(owner)) {
+            throw new IOException(owner.id().name() + " was deleted");
+        }
+        StreamRecord record = text == null ? null : RecordText.parse(text);
+        return record == null || record.deleted() ? null : record.id();
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.tidemark.tier.backup;
 
 import dev.tidemark.event.id.Gap;
+import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -35,6 +36,15 @@ public interface BackupSource {
      * @param losses the losses that the server knows of without reading the archive
      */
     record End(Position frontier, List<Gap> losses) {}
+
+    /** The server itself reports that it has no such stream, journal or member. */
+    final class NotFound extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public NotFound(RuntimeException refusal) {
+            super(refusal.getMessage(), refusal);
+        }
+    }
 
     /** A request got no response. That ends the whole run. */
     final class Unreachable extends RuntimeException {
@@ -71,6 +81,6 @@ public interface BackupSource {
     /** A segment with the next archived events after a position; empty if there are none. */
     InputStream segment(Part part, Position after) throws IOException;
 
-    /** True only if the server reports that it has no such stream. */
-    boolean isGone(StreamName stream);
+    /** The generation of the stream that has a name now. */
+    Generation generation(StreamName stream) throws IOException;
 }

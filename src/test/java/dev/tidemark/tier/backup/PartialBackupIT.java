@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.Disk;
+import dev.tidemark.catalog.RecordText;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RollFileBytes;
@@ -98,7 +99,9 @@ class PartialBackupIT {
             backUpInThreeRuns(server);
             byte[] whole = Files.readAllBytes(segments().get(1));
             Files.delete(segments().get(1));
-            var stream = Backup.idIn(server.api().get("/v1/streams/s/record").text());
+            var stream = RecordText.parse(
+                            server.api().get("/v1/streams/s/record").text())
+                    .id();
             var responses = List.of(Arrays.copyOf(whole, 100), whole).iterator();
             long stored = Backup.open(new DirectoryStore(scene.backup()))
                     .repair(stream, after -> new ByteArrayInputStream(responses.next()), () -> {});
