@@ -22,23 +22,7 @@ public record TierListing(
 
     /** Lists a tier of any kind, or a backup, without the segments that its next owner would leave out. Blocking I/O. */
     public static TierListing of(ObjectStore store) throws IOException {
-        List<ObjectStore.Stored> claims = TierOwner.claims(store);
-        // The list is read first, so that it names nothing that is newer than the listing.
-        ContentList list = ContentList.read(store);
-        // Only the owners of a cluster's shard are "appointed". Only there can a segment be late: an earlier owner's
-        // upload that arrived after the next owner had listed the tier.
-        boolean isOfShard = TierOwner.wasAppointed(claims);
-        EndsAfterLoss ends = isOfShard ? TierOwner.fixedEnds(store, claims) : EndsAfterLoss.NONE;
-        List<ObjectStore.Stored> objects = of(store, isOfShard).objects.stream()
-                .filter(object -> !ends.isLate(object))
-                .toList();
-        if (claims.isEmpty()) {
-            return new TierListing(objects, false, list);
-        }
-        boolean isOutdated = claims.stream()
-                .map(ObjectStore.Stored::name)
-                .anyMatch(claim -> !claim.endsWith(TierOwner.STOPPED) && TierOwner.epochOf(claim) > list.epoch());
-        return new TierListing(objects, isOfShard, isOutdated ? null : list.stillIn(store));
+        return new TierListings(store).all();
     }
 
     static TierListing of(ObjectStore store, boolean sameLiveLog) throws IOException {

@@ -301,7 +301,7 @@ final class Backups {
     }
 
     /** Waits for a command that needs no server. The simulation's own thread counts as an event loop, where no call may block. */
-    private static <T> T offline(Callable<T> command) {
+    static <T> T offline(Callable<T> command) {
         FutureTask<T> result = new FutureTask<>(command);
         new Thread(result, "restore").start();
         try {

@@ -44,6 +44,7 @@ public final class BackupCheck {
     private static final int PAGE_BYTES = 4 << 20;
 
     private final ObjectStore store;
+    private final ChangingInventory inventory;
 
     /** The store's content; null until it is listed. */
     private Inventory.@Nullable Contents contents;
@@ -72,6 +73,7 @@ public final class BackupCheck {
 
     public BackupCheck(ObjectStore store) {
         this.store = store;
+        inventory = new ChangingInventory(store, UnaryOperator.identity(), state -> {});
     }
 
     /**
@@ -94,15 +96,19 @@ public final class BackupCheck {
             });
         }
         streams.sort(Comparator.comparing(stream -> stream.record().id().name(), StreamName.BY_OWNER));
+        List<BackedUpStream> present = new ArrayList<>();
         for (BackedUpStream stream : streams) {
-            report.accept(check(stream));
+            inventory.read(stream, this::check).ifPresent(checked -> {
+                present.add(stream);
+                report.accept(checked);
+            });
         }
-        return Restore.withoutJournals(streams);
+        return Restore.withoutJournals(present);
     }
 
     private Inventory.Contents contents() throws IOException {
         if (contents == null) {
-            contents = contentsOf(store, TierListing.of(store));
+            contents = inventory.contents();
         }
         return contents;
     }

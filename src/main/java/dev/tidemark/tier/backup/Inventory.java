@@ -71,7 +71,11 @@ final class Inventory {
             List<BackedUpStream> streams,
             Map<Stored, StreamRecord> newest,
             List<Unusable> unusable,
-            List<String> findings) {}
+            List<String> findings) {
+        static Contents empty() {
+            return new Contents(new ArrayList<>(), new HashMap<>(), new ArrayList<>(), new ArrayList<>());
+        }
+    }
 
     /** @param wasThere true if a record is known to have existed. Otherwise the folder may hold only a late upload */
     record Unusable(StreamObjects folder, String why, boolean wasThere) {}
@@ -117,7 +121,7 @@ final class Inventory {
         Collection<Folder> folders = folders(listing);
         readRecords(folders);
         Map<StreamName, BackedUpStream> streams = new TreeMap<>();
-        Contents contents = new Contents(new ArrayList<>(), new HashMap<>(), new ArrayList<>(), new ArrayList<>());
+        Contents contents = Contents.empty();
         checkList(listing, contents.findings);
         lacksList = !contents.findings.isEmpty();
         for (Folder folder : folders) {
@@ -126,16 +130,19 @@ final class Inventory {
             if (stored != null && stored.deleted()) {
                 contents.findings.addAll(folder.findings);
             } else if (record != null && !record.deleted()) {
-                // Several generations of a name may be there, if a deletion wasn't recorded. The newest one wins.
-                streams.merge(
-                        record.id().name(),
-                        stream(folder, record, listing, neededMs.applyAsLong(record)),
-                        (one, other) ->
-                                one.record().createdMs() > other.record().createdMs() ? one : other);
+                keepNewest(streams, stream(folder, record, listing, neededMs.applyAsLong(record)));
             }
         }
         contents.streams.addAll(streams.values());
         return contents;
+    }
+
+    /** Adds a stream. Several generations of a name may be there, if a deletion wasn't recorded. The newest one wins. */
+    static void keepNewest(Map<StreamName, BackedUpStream> streams, BackedUpStream stream) {
+        streams.merge(
+                stream.record().id().name(),
+                stream,
+                (one, other) -> one.record().createdMs() > other.record().createdMs() ? one : other);
     }
 
     /** True if the last listing's {@link ContentList} was missing or damaged, so that any stream may lack its end. */
@@ -170,7 +177,7 @@ final class Inventory {
         return folders.values();
     }
 
-    private static void checkList(TierListing listing, List<String> findings) {
+    static void checkList(TierListing listing, List<String> findings) {
         ContentList list = listing.expected();
         if (list == null) {
             return;

@@ -42,6 +42,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -91,7 +92,7 @@ public final class Restore {
      * Size of the segments to restore above which a stream counts as large. Large streams take much memory, so fewer
      * are written at a time.
      */
-    private static final long LARGE_BYTES = 16 << 10;
+    static final long LARGE_BYTES = 16 << 10;
 
     /** Limits that no stored event exceeds, whatever the server's settings were. */
     public static final Limits LIMITS = new Limits(Limits.EVENT_BYTES_CEILING, 256 << 20, 100_000, 1 << 30);
@@ -100,7 +101,9 @@ public final class Restore {
     private final Inventory inventory;
 
     /** The store's content at the last listing. */
-    private Inventory.Contents contents = new Inventory.Contents(List.of(), Map.of(), List.of(), List.of());
+    private Inventory.Contents contents = Inventory.Contents.empty();
+
+    private boolean lacksList;
 
     /** Keeps or drops the limits of a record. */
     private UnaryOperator<StreamRecord> limits = UnaryOperator.identity();
@@ -229,7 +232,7 @@ public final class Restore {
 
     /** True if any stream may lack its end, because the store has lost the list of its content. */
     public boolean lacksList() {
-        return inventory.lacksList();
+        return lacksList;
     }
 
     /**
@@ -346,21 +349,36 @@ public final class Restore {
      * <p>A backup has all members of a spread stream, and they become the stripes of one stream. The tier folder of a
      * shard has only one member. Such a member is left out; see {@link #leftOut}.
      *
+     * <p>A tier's owner may go on meanwhile. Each stream is then as the tier had it at some moment of the restore.
+     *
      * @param root the directory for the archives, which must be empty
      * @throws IOException if there is no backup, or if it can't be read
      * @throws ArchiveException if the archives can't be written
      */
     public void run(Path root) throws IOException {
-        TierListing listing = TierListing.of(store);
+        ChangingInventory changing = new ChangingInventory(store, limits, this::moved);
+        contents = changing.contents();
+        List<StreamRecord> known = new ArrayList<>(contents.newest().values());
+        List<BackedUpStream> queue = contents.streams().stream()
+                .filter(stream -> stream.record().id().name().isShared())
+                .toList();
+        hasQueue = !queue.isEmpty();
+        if (hasQueue) {
+            // The queue drops the events that the tier has in a folder. So no folder may be older than the queue.
+            write(root, queue, changing);
+            contents = changing.contents();
+            known.addAll(contents.newest().values());
+        }
+        lacksList = changing.lacksList();
         // First decide which names to restore. A record without a membership is that of an ordinary stream, or of a
         // spread stream as a whole. Both want their journals. The ordinary stream is wanted itself too. The spread
         // stream goes into "spread" instead, and is merged from its members below.
         Map<StreamName, BackedUpStream> spread = new TreeMap<>();
         Set<StreamName> wanted = new HashSet<>();
-        for (BackedUpStream stream : streams(listing, UnaryOperator.identity(), record -> Long.MAX_VALUE)) {
+        for (BackedUpStream stream : contents.streams()) {
             StreamName name = stream.record().id().name();
-            if (!name.isJournal() && stream.record().membership() == null) {
-                wanted.add(name.isShared() ? name : name.journal());
+            if (!name.isHidden() && stream.record().membership() == null) {
+                wanted.add(name.journal());
                 wanted.add(name);
                 if (stream.record().fixed().isCollection()) {
                     wanted.add(name.checkpoints());
@@ -373,16 +391,15 @@ public final class Restore {
         }
         // A young stream may have no folder in the store, only entries in the shared queue. Its name is then unknown
         // here. So if there is a shared queue, all journals are restored.
-        boolean wantsQueue = wanted.contains(StreamName.SHARED_QUEUE);
-        // Unwanted streams are passed off as deleted, which makes this run skip them. MAX_VALUE asks for all events.
-        int count = run(
-                root,
-                listing,
-                record -> wanted.contains(record.id().name())
-                                || (wantsQueue && record.id().name().isJournal())
-                        ? record
-                        : record.tombstone(),
-                record -> Long.MAX_VALUE);
+        List<BackedUpStream> streams = contents.streams().stream()
+                .filter(stream -> wanted.contains(stream.record().id().name())
+                        || (hasQueue && stream.record().id().name().isJournal()))
+                .toList();
+        write(root, streams, changing);
+        if (hasQueue) {
+            markDeleted(root, known, streams);
+        }
+        int count = withoutJournals(List.copyOf(written));
         for (BackedUpStream spreadStream : spread.values()) {
             StreamRecord record = spreadStream.record();
             // Only the record of a spread stream as a whole has no membership.
@@ -399,13 +416,34 @@ public final class Restore {
                         + record.fixed().spread() + " members; 'tidemark backup' copies a whole spread stream");
             }
         }
-        if (count == 0 && !wantsQueue) {
+        if (count == 0 && !hasQueue) {
             leftOut.addAll(contents.findings());
             throw new IOException(
                     leftOut.isEmpty()
                             ? "there is no backup with a stream" + new BackupCheck(store).hintAtShards()
                             : String.join("; ", leftOut));
         }
+    }
+
+    /**
+     * Stores a tombstone for each stream that has left the tier. The restored queue may be older, and would bring back a
+     * part of that stream.
+     *
+     * @param known all records that this restore has read
+     * @param wanted the streams that were to be written
+     */
+    private void markDeleted(Path root, List<StreamRecord> known, List<BackedUpStream> wanted) {
+        Set<StreamObjects> present = new HashSet<>();
+        contents.unusable().forEach(unusable -> present.add(unusable.folder()));
+        contents.newest().values().stream()
+                .filter(record -> !record.deleted())
+                .forEach(record -> present.add(StreamObjects.of(record.id())));
+        wanted.forEach(stream -> present.remove(StreamObjects.of(stream.record().id())));
+        written.forEach(stream -> present.add(StreamObjects.of(stream.record().id())));
+        known.stream()
+                .filter(record -> !record.id().name().isShared() && present.add(StreamObjects.of(record.id())))
+                .map(StreamRecord::tombstone)
+                .forEach(new StreamRecords(root)::create);
     }
 
     /** The streams that may end too early, because the backup is damaged there. */
@@ -467,6 +505,19 @@ public final class Restore {
         List<BackedUpStream> streams =
                 all.stream().filter(stream -> !written.contains(stream)).toList();
         forgetAllBut(new HashSet<>(all));
+        write(root, streams, null);
+        return withoutJournals(all);
+    }
+
+    private record Written(BackedUpStream stream, Restored result) {}
+
+    /**
+     * Writes streams, and adds them to {@link #written} once all have succeeded.
+     *
+     * @param changing follows a stream whose segments vanish; null if that is to fail the run
+     */
+    private void write(Path root, List<BackedUpStream> streams, @Nullable ChangingInventory changing)
+            throws IOException {
         Disk.createDirectories(root);
         removeUnwritten(root);
         StreamRecords records = new StreamRecords(root);
@@ -480,41 +531,56 @@ public final class Restore {
             long sum = bytes.addAndGet(more);
             moved(() -> done + " of " + count + " streams are restored, " + (sum >> 20) + " MiB of events");
         };
+        List<BackedUpStream> complete = new ArrayList<>();
         try (Archive archives = new Archive(root, LIMITS, foldMs::get)) {
             if (longFilesIn != null) {
                 archives.use(new LongFiles(longFilesIn, defaultBounds(streams)));
             }
+            ParallelRequests.Work<BackedUpStream, Written> writeOne = stream -> {
+                records.create(stream.record());
+                try {
+                    Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
+                    noteEnd(archives, stream, restored);
+                    done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
+                    taken.accept(0);
+                    return new Written(stream, restored.after(stream.findings()));
+                } catch (IOException e) {
+                    // The next attempt begins with an empty archive.
+                    archives.delete(stream.record().id());
+                    throw e;
+                }
+            };
             ParallelRequests.run(
                     store,
                     streams,
                     stream -> stream.segments().newest(stream.needed()).bytes() > LARGE_BYTES,
-                    stream -> {
-                        records.create(stream.record());
-                        Restored restored = rebuild(archives, stream, stream.needed(), foldMs::set, taken);
-                        if (restored.last().isBefore(stream.end())
-                                && !(restored.damage().isEmpty()
-                                        && stream.findings().isEmpty())) {
-                            // The damage reaches the stream's end.
-                            withoutEnd.add(restored.stream());
-                        } else if (restored.damage().isEmpty()) {
-                            ends.put(
-                                    restored.stream(),
-                                    archives.stream(stream.record()).count());
-                        }
-                        if (restored.stream().name().isShared()
-                                && (withoutEnd.contains(restored.stream())
-                                        || !stream.segments().holes().isEmpty()
-                                        || stream.segments().parts().stream().anyMatch(unreadable::contains))) {
-                            missingInQueue = restored.after(stream.findings()).damage();
-                        }
-                        done.addAndGet(restored.stream().name().isHidden() ? 0 : 1);
-                        taken.accept(0);
-                        return restored.after(stream.findings());
-                    },
-                    report);
+                    stream -> changing == null ? Optional.of(writeOne.on(stream)) : changing.read(stream, writeOne),
+                    one -> one.ifPresent(whole -> {
+                        complete.add(whole.stream);
+                        report.accept(whole.result);
+                    }));
         }
-        written.addAll(streams);
-        return withoutJournals(all);
+        written.addAll(complete);
+        if (complete.size() < streams.size()) {
+            removeUnwritten(root);
+        }
+    }
+
+    /** Records the end of a stream that was written, or that the end may be missing. */
+    private void noteEnd(Archive archives, BackedUpStream stream, Restored restored) {
+        if (restored.last().isBefore(stream.end())
+                && !(restored.damage().isEmpty() && stream.findings().isEmpty())) {
+            // The damage reaches the stream's end.
+            withoutEnd.add(restored.stream());
+        } else if (restored.damage().isEmpty()) {
+            ends.put(restored.stream(), archives.stream(stream.record()).count());
+        }
+        if (restored.stream().name().isShared()
+                && (withoutEnd.contains(restored.stream())
+                        || !stream.segments().holes().isEmpty()
+                        || stream.segments().parts().stream().anyMatch(unreadable::contains))) {
+            missingInQueue = restored.after(stream.findings()).damage();
+        }
     }
 
     /** Makes the restore write long files of the default size. The archives must belong to {@code data}. */
@@ -615,6 +681,7 @@ public final class Restore {
             TierListing listing, UnaryOperator<StreamRecord> present, ToLongFunction<StreamRecord> neededMs)
             throws IOException {
         contents = inventory.of(listing, record -> present.apply(limits.apply(record)), neededMs);
+        lacksList = inventory.lacksList();
         return contents.streams();
     }
 
