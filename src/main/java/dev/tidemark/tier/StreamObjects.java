@@ -43,6 +43,7 @@ public record StreamObjects(String folder) {
     private static final Pattern NAME = Pattern.compile("(s/[^/]+/[^/]+/)(stream|log|pruned|cut)/.*");
     private static final Pattern SEGMENT = Pattern.compile(
             ".*/log/[\\d-]+/(\\d{13,19})-(\\d{20})_(\\d{13,19})-(\\d{20})_(\\d{10})(?:_(\\d{1,18}))?\\.seg");
+    private static final Pattern CUT_NAME = Pattern.compile("![0-9a-f]{64}/");
     private static final Pattern PRUNED = Pattern.compile(".*/pruned/(\\d{13,19})-(\\d{20})");
     /**
      * The last millisecond of the year 9999. Adopted streams can have later ids, whose segments go into that day's
@@ -64,6 +65,11 @@ public record StreamObjects(String folder) {
     /** The prefix of the objects of all generations of a stream. */
     public static String folderOf(StreamName stream) {
         return ROOT + stream.diskName().replace('%', '!').replace('~', '!') + "/";
+    }
+
+    /** True if the folder's name may be that of a long name, which is cut and ends with a hash. */
+    public boolean hasCutName() {
+        return CUT_NAME.matcher(folder).find();
     }
 
     /** True if an object belongs to the shared queue. */

@@ -135,7 +135,8 @@ final class Backups {
         // A run that is killed before its note has promised nothing.
         boolean hasNote = store.objects.get(NOTE) != earlierNote;
         store.writesLeft = Integer.MAX_VALUE;
-        site.run(0);
+        // A deletion is certain once its tombstone is stored, and ends a moment later.
+        site.run(notes.stream().anyMatch(note -> note.contains(DELETED)) ? 100 : 0);
         notes.forEach(note -> checkNote(note, beganMs));
         warnings.subList(warned, warnings.size()).forEach(this::checkWarning);
         if (hasEnded || hasNote) {
@@ -315,7 +316,7 @@ final class Backups {
         return site.data.resolveSibling("restored");
     }
 
-    private record Notes(List<String> all, List<String> warnings) implements BackupJob.Listener {
+    record Notes(List<String> all, List<String> warnings) implements BackupJob.Listener {
         @Override
         public void copying(StreamName name, long bytes) {}
 

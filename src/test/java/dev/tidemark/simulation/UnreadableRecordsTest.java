@@ -15,9 +15,11 @@ import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.tier.backup.BackupJob;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,6 +145,36 @@ class UnreadableRecordsTest {
             s.start();
             assertEquals(List.of("1"), s.read(LONG_NAME).events());
         });
+    }
+
+    @Test
+    void aBackupKeepsAStreamThatTheServerCannotName() throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            BackupStore store = new BackupStore();
+            s.archive("other", "a");
+            s.archive(LONG_NAME, "0");
+            assertEquals(List.of(), backUp(s, store));
+            Path record = stopWith(s, LONG_NAME);
+            Files.writeString(s.directory().resolve(record), "");
+            s.start();
+
+            s.site.trouble(5_000);
+            List<String> refused = backUp(s, store);
+            assertEquals(1, refused.size(), refused.toString());
+            assertTrue(refused.get(0).startsWith(LONG_NAME + " isn't complete"), refused.get(0));
+
+            s.delete(LONG_NAME);
+            s.run(5_000);
+            assertTrue(backUp(s, store).toString().contains("deleted"));
+        });
+    }
+
+    /** The notes and warnings of one run. */
+    private static List<String> backUp(ShardScene s, BackupStore store) throws IOException {
+        List<String> said = new ArrayList<>();
+        BackupRequests requests = new BackupRequests(s.world, s.site, s.world.dice("backups"), BackupRequests.NOTHING);
+        new BackupJob(requests, store, new Backups.Notes(said, said)).run(requests.streams());
+        return said;
     }
 
     @Test

@@ -182,6 +182,24 @@ public final class Backup {
     }
 
     /**
+     * The backup's streams that the server may have although its list lacks them. A long name is cut on disk, so a server
+     * that can't read the record knows such a stream only when it is asked for it.
+     */
+    List<StreamRecord> unlistedWithLongNames(Set<StreamId> there) throws IOException {
+        Set<String> listed =
+                there.stream().map(stream -> StreamObjects.of(stream).folder()).collect(Collectors.toSet());
+        List<StreamRecord> records = new ArrayList<>();
+        for (BackupFolder folder : streams.values()) {
+            String name = folder.names.folder();
+            StreamRecord record = folder.names.hasCutName() && !listed.contains(name) ? folder.readRecord(store) : null;
+            if (record != null && !record.deleted() && !record.id().name().isHidden()) {
+                records.add(record);
+            }
+        }
+        return records;
+    }
+
+    /**
      * Marks the backup's streams as deleted that the server doesn't have any more, and their journals too. A restore
      * then leaves them out. Their events stay.
      *

@@ -73,16 +73,25 @@ public final class BackupJob {
     /**
      * Runs the backup.
      *
-     * @param streams all streams of the server. The backup marks its other streams as deleted
+     * @param listed all streams of the server. The backup marks its other streams as deleted
      * @throws IOException if the store can't be used, or is the backup of another server
      * @throws BackupSource.Unreachable if a request gets no response
      */
-    public void run(List<Listed> streams) throws IOException {
-        // The streams that this run hasn't copied completely yet; at first, all of them.
-        Set<StreamId> lacking =
-                new LinkedHashSet<>(streams.stream().map(Listed::id).toList());
+    public void run(List<Listed> listed) throws IOException {
         Backup backup = Backup.open(store, listener::note);
         backup.beginList();
+        List<Listed> streams = new ArrayList<>(listed);
+        // The streams that this run hasn't copied completely yet; at first, all of them.
+        Set<StreamId> lacking =
+                new LinkedHashSet<>(listed.stream().map(Listed::id).toList());
+        for (StreamRecord record : backup.unlistedWithLongNames(lacking)) {
+            Listed stream = new Listed(
+                    record.id(), record.fixed().spread(), record.fixed().isCollection());
+            if (!isKnownToBeGone(stream)) {
+                streams.add(stream);
+                lacking.add(stream.id());
+            }
+        }
         try {
             backup.markMissingAsDeleted(lacking);
             backUp(streams, lacking, backup);
