@@ -81,7 +81,8 @@ class SizeLimitsIT {
         String[] settings = {"TIER_URL", scene.tierUrl(), "TIER_MAX_LAG", "1s", "ARCHIVE_FILE_BYTES", "4MiB"};
         List<String> before;
         String jar = System.getProperty("tidemark.release.jar", ServerProcess.jar());
-        try (ServerProcess server = ServerProcess.launchJar(jar, scene.data(), CopyScene.settings(settings), "serve")) {
+        try (ServerProcess server =
+                ServerProcess.launchJar(jar, scene.data(), CopyScene.settings(settings), "serve", "--port", "0")) {
             server.awaitReady();
             before = outgrow(server, limit, numbers, firstDays);
             server.terminate();

@@ -55,8 +55,8 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
         Map<String, Map<String, String>> events = new TreeMap<>();
         Set<String> erased = new HashSet<>();
         PastDays days = new PastDays(10);
-        try (ServerProcess server =
-                ServerProcess.launchJar(jar, scene.data(), CopyScene.settings(settings(scene)), "serve")) {
+        try (ServerProcess server = ServerProcess.launchJar(
+                jar, scene.data(), CopyScene.settings(settings(scene)), "serve", "--port", "0")) {
             server.awaitReady();
             Api api = server.api();
             Runnable backUp = () -> Command.ofJar(
