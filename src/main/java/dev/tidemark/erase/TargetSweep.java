@@ -15,6 +15,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Sweeps one kind of storage of a shard, such as Redis or the segments. A <b>round</b> takes all streams with erasures
@@ -184,7 +185,9 @@ final class TargetSweep {
                         if (failure.isEmpty() && ports.streams().find(id) != null) {
                             failure = "erased events of stream '" + id.name() + "' stay in its files: "
                                     + why.getMessage();
-                            LOG.warn("{}", failure);
+                            // A stop cuts the round short, and the next start repeats it.
+                            LOG.atLevel(ports.stopping().getAsBoolean() ? Level.DEBUG : Level.WARN)
+                                    .log("{}", failure);
                         }
                     });
         }

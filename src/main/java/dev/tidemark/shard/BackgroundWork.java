@@ -14,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs a shard's periodic and background jobs that have no verticle of their own, until the shard stops. Runs on one
@@ -93,8 +94,12 @@ public final class BackgroundWork {
             return Future.succeededFuture();
         }
         return work.get()
-                .onFailure(failure -> LOG.warn(
-                        "{}: {}", failed, failure.getMessage() == null ? failure.toString() : failure.getMessage()))
+                // A stop cuts jobs short, and the next start repeats them.
+                .onFailure(failure -> LOG.atLevel(isStopping() ? Level.DEBUG : Level.WARN)
+                        .log(
+                                "{}: {}",
+                                failed,
+                                failure.getMessage() == null ? failure.toString() : failure.getMessage()))
                 .transform(done -> {
                     if (pauseMs <= SHARED_TIMER_MS_MAX) {
                         AlignedTimers.next(vertx.getOrCreateContext(), pauseMs, () -> every(pauseMs, failed, work));
