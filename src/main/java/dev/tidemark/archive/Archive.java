@@ -59,12 +59,7 @@ public final class Archive implements AutoCloseable {
 
     /** The message for a folder that was missing at the start, although Redis has its stream. */
     private static final String ABSENT =
-            "wasn't there, or had no readable record, when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
-
-    /** The message for a folder that is there, and whose record was probably edited. */
-    private static final String EDITED = "had a record with a wrong checksum when the server started."
-            + " After an edit by hand, remove the line with the checksum; otherwise put an intact " + StreamRecords.FILE
-            + " back. Then restart the server";
+            "wasn't there when the server started: the data directory is an older or partial copy, or a disk wasn't mounted";
 
     private final Path root;
     /** Notices if {@link #root} is replaced while the server runs, for example by another disk. */
@@ -80,8 +75,8 @@ public final class Archive implements AutoCloseable {
     /** Streams whose folders weren't there at the start. */
     private final Set<StreamId> absent = ConcurrentHashMap.newKeySet();
 
-    /** The absent streams whose records have a wrong checksum. */
-    private final Set<StreamId> edited = ConcurrentHashMap.newKeySet();
+    /** The absent streams whose folders are there, with the faults of their records. */
+    private final Map<StreamId, String> badRecords = new ConcurrentHashMap<>();
 
     private final HeadBudget heads;
     /** Result of the last quick check of each folder, including those of idle streams. */
@@ -328,31 +323,31 @@ public final class Archive implements AutoCloseable {
         faults.add(record.id(), StreamRecords.FILE, ABSENT);
     }
 
-    /** Like {@link #markAbsent}, for a folder whose record has a wrong checksum. */
-    public void markEdited(StreamRecord record) {
-        edited.add(record.id());
+    /** Like {@link #markAbsent}, for a folder whose record is missing or can't be understood. */
+    public void markUnreadable(StreamRecord record, StreamRecords.BadRecord bad) {
+        String fault = "was unusable when the server started: " + bad.explanation();
+        badRecords.put(record.id(), fault);
         absent.add(record.id());
-        faults.add(record.id(), StreamRecords.FILE, "the folder " + EDITED);
+        faults.add(record.id(), StreamRecords.FILE, fault);
     }
 
     /** Throws if a stream's folder was missing at the start, or if the archive's directory has been replaced since. */
     public void throwIfAbsent(StreamId id) {
-        if (edited.contains(id)) {
-            throw new ArchiveException(ArchiveException.Kind.IO, "the folder of " + id + " " + EDITED);
+        String fault = badRecords.get(id);
+        if (fault != null) {
+            throw ArchiveException.absent("the record of " + id + " " + fault);
         }
         if (absent.contains(id)) {
-            throw new ArchiveException(
-                    ArchiveException.Kind.IO,
-                    "the folder of " + id + " " + ABSENT
-                            + "; put it back and restart the server, or delete the stream to give it up,"
-                            + " which also erases its copy in object storage");
+            throw ArchiveException.absent("the folder of " + id + " " + ABSENT
+                    + "; put it back and restart the server, or delete the stream to give it up,"
+                    + " which also erases its copy in object storage");
         }
         directory.check();
     }
 
     /** Number of the absent streams whose disk may not be mounted. */
     public int absentCount() {
-        return absent.size() - edited.size();
+        return absent.size() - badRecords.size();
     }
 
     /**
@@ -364,10 +359,12 @@ public final class Archive implements AutoCloseable {
         stream(record).verifyFolder();
     }
 
-    /** Like {@link #verify}, but accepts a folder that was removed by hand, or whose record is damaged since the start. */
+    /** Like {@link #verify}, but accepts a folder that was removed by hand, or whose record is missing or damaged since the start. */
     public void verifyUnlessGone(StreamRecord record) {
         Path folder = folderOf(root, record.id());
-        if (Files.exists(folder) && !(absent.contains(record.id()) && hasDamagedRecord(folder))) {
+        boolean isUnusable =
+                badRecords.containsKey(record.id()) || (absent.contains(record.id()) && hasDamagedRecord(folder));
+        if (Files.exists(folder) && !isUnusable) {
             verify(record);
         }
     }
@@ -448,7 +445,7 @@ public final class Archive implements AutoCloseable {
             if (Files.isDirectory(folder)) {
                 disk.forceDirectory(folder);
             }
-            edited.remove(id);
+            badRecords.remove(id);
             absent.remove(id);
             forget(id);
         } catch (IOException e) {

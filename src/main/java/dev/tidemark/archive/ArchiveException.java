@@ -21,14 +21,29 @@ public final class ArchiveException extends RuntimeException {
     }
 
     private final Kind kind;
+    private final boolean isAbsent;
 
     public ArchiveException(Kind kind, String message) {
         this(kind, message, null);
     }
 
     public ArchiveException(Kind kind, String message, @Nullable Throwable cause) {
+        this(kind, message, cause, false);
+    }
+
+    private ArchiveException(Kind kind, String message, @Nullable Throwable cause, boolean isAbsent) {
         super(message, cause);
         this.kind = kind;
+        this.isAbsent = isAbsent;
+    }
+
+    static ArchiveException absent(String message) {
+        return new ArchiveException(Kind.IO, message, null, true);
+    }
+
+    /** True if the start has found the stream's folder or record unusable. The message is then meant for clients too. */
+    public boolean isAbsent() {
+        return isAbsent;
     }
 
     public Kind kind() {

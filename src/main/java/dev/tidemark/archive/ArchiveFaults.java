@@ -44,8 +44,8 @@ public final class ArchiveFaults {
     /** Damaged files that were put aside, by stream. They are reported until an operator removes them, also after a restart. */
     private final Map<StreamId, List<Path>> aside = new ConcurrentHashMap<>();
 
-    /** The reasons why records can't be read, by the folders whose streams have no known name. */
-    private final Map<Path, String> unnamed = new ConcurrentSkipListMap<>();
+    /** The faulty records of the streams without a known name, by their folders. */
+    private final Map<Path, StreamRecords.BadRecord> unnamed = new ConcurrentSkipListMap<>();
 
     /** Warnings of streams whose newest file may soon take no more events. */
     private final Map<StreamId, String> filling = new ConcurrentHashMap<>();
@@ -100,7 +100,7 @@ public final class ArchiveFaults {
     /** A description of each known fault, also of those without a stream. */
     public List<String> descriptions() {
         List<String> all = new ArrayList<>();
-        unnamed.forEach((folder, reason) -> all.add(folder + ": " + reason));
+        unnamed.values().forEach(bad -> all.add(bad.explanation()));
         faults.forEach(fault -> all.add(fault.toString()));
         return all;
     }
@@ -112,7 +112,14 @@ public final class ArchiveFaults {
 
     /** Records a folder whose stream has no known name, until it is {@link #named}. */
     public void addUnnamed(StreamRecords.BadRecord bad) {
-        unnamed.put(bad.folder(), bad.reason());
+        unnamed.put(bad.folder(), bad);
+    }
+
+    /** The folders whose streams have no known name, as paths from the data directory on. */
+    public List<String> unnamedFolders() {
+        return unnamed.values().stream()
+                .map(StreamRecords.BadRecord::shownFolder)
+                .toList();
     }
 
     public void named(StreamRecords.BadRecord bad) {

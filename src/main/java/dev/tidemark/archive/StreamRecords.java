@@ -9,7 +9,9 @@ import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
@@ -47,6 +50,10 @@ public final class StreamRecords {
 
     public static final String FILE = "stream.json";
 
+    private static final String MISSING = "there is no " + FILE;
+    /** The beginning of a file that {@link #reserve} has written. */
+    private static final String PLACEHOLDER = "In ";
+
     /**
      * Number of threads that read records at a start. Few enough to leave processor time to the event loop that
      * connects to Redis meanwhile.
@@ -56,6 +63,8 @@ public final class StreamRecords {
     private final Path root;
     private final Disk disk;
     private final KnownDirectory directory;
+    /** The folders that {@link #list} has found without a readable record. Any thread. */
+    private final Set<Path> badFolders = ConcurrentHashMap.newKeySet();
 
     /** @param root {@code <data>/archive} */
     public StreamRecords(Path root) {
@@ -164,11 +173,12 @@ public final class StreamRecords {
             return cut;
         }
 
-        /** True if a stream's folder is there, with a record whose checksum is wrong. */
-        public boolean hasWrongChecksum(StreamId stream) {
+        /** The fault of a stream's record; null if that is intact, or if the whole folder is missing. */
+        public @Nullable BadRecord badRecordOf(StreamId stream) {
             return bad.stream()
-                    .anyMatch(one ->
-                            one.reason().endsWith(RecordText.WRONG_CHECKSUM) && stream.equals(one.idAs(stream.name())));
+                    .filter(one -> stream.equals(one.idAs(stream.name())))
+                    .findAny()
+                    .orElse(null);
         }
     }
 
@@ -208,6 +218,24 @@ public final class StreamRecords {
             return diskNameOf(folder);
         }
 
+        /** The folder's path from the data directory on. */
+        public String shownFolder() {
+            return "archive/" + diskName() + "/" + folder.getFileName();
+        }
+
+        /** The file, its fault and the remedy, for people. */
+        String explanation() {
+            if (reason.startsWith(PLACEHOLDER)) {
+                return reason + ". Repair that record and start again, or delete the stream to give it up";
+            }
+            String file = shownFolder() + "/" + FILE;
+            return (reason.equals(MISSING)
+                            ? file + " is missing"
+                            : reason.startsWith(FILE) ? shownFolder() + "/" + reason : file + ": " + reason)
+                    + ". Correct the file, or put its newest copy back, and restart the server. An older copy lacks later"
+                    + " limits and erasures, so set and erase again: docs/on-call.md#put-back-a-streams-record";
+        }
+
         @Nullable
         Generation generation() {
             return Generation.parseOrNull(String.valueOf(folder.getFileName()));
@@ -239,7 +267,9 @@ public final class StreamRecords {
                 }
             }
         }
-        return finished ? list(true) : listing;
+        Listing last = finished ? list(true) : listing;
+        last.bad().forEach(bad -> badFolders.add(bad.folder()));
+        return last;
     }
 
     /** Lists all records like {@link #list}, but writes and removes nothing. */
@@ -297,7 +327,7 @@ public final class StreamRecords {
                 } else {
                     String reason = Renaming.isMarkedIn(folder)
                             ? "the stream is being renamed, which the next start finishes"
-                            : "there is no " + FILE;
+                            : MISSING;
                     bad.add(BadRecord.of(folder, reason));
                 }
             } catch (IOException e) {
@@ -355,6 +385,13 @@ public final class StreamRecords {
             text = Files.readString(folder.resolve(FILE));
         } catch (NoSuchFileException e) {
             return null;
+        } catch (CharacterCodingException e) {
+            throw new IOException(FILE + " can't be understood: it isn't UTF-8 text", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException(FILE + " can't be read: permission denied", e);
+        }
+        if (text.startsWith(PLACEHOLDER)) {
+            throw new IOException(text.strip());
         }
         StreamRecord record;
         try {
@@ -367,6 +404,16 @@ public final class StreamRecords {
             throw new IOException(FILE + " is of " + record.id() + ", which isn't what the folder is called");
         }
         return record;
+    }
+
+    /**
+     * Gives a stream a folder with an unreadable record, so that its name stays taken.
+     *
+     * @param why the place and the fault of the real record, such as {@code Redis, the record is damaged}
+     */
+    public static void reserve(Path folder, String why) throws IOException {
+        Disk.createDirectories(folder);
+        Disk.replace(folder.resolve(FILE), PLACEHOLDER + why + "\n", true);
     }
 
     /** Refuses a new stream if folders would take the room that deletions need. */
@@ -396,13 +443,14 @@ public final class StreamRecords {
     }
 
     /**
-     * Writes the tombstone. From then on the stream is gone, and a start finishes its removal. No error if the folder was removed by hand.
+     * Writes the tombstone. From then on the stream is gone, and a start finishes its removal. No error if the folder was removed by hand,
+     * or has lacked its record since {@link #list}.
      *
      * @throws ArchiveException as {@link #update}
      */
     public StreamRecord bury(StreamRecord record) {
         Path folder = Archive.folderOf(root, record.id());
-        if (Files.exists(folder)) {
+        if (Files.exists(folder) && !badFolders.contains(folder)) {
             throwUnlessRecorded(record, folder);
         }
         StreamRecord tombstone = record.tombstone();

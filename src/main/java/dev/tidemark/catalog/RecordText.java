@@ -39,10 +39,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordText {
     /** The message of {@link #parse} for a record that is damaged, or was edited. */
-    public static final String WRONG_CHECKSUM =
+    static final String WRONG_CHECKSUM =
             "its checksum is wrong (after an edit by hand, remove the line with the checksum)";
 
     private static final Pattern NAME = Pattern.compile("\"name\"\\s*:\\s*(\"(?:[^\"\\\\]|\\\\.){1,1024}+\")");
+
+    private static final Pattern LINE = Pattern.compile("line: (\\d+), column: \\d+]$");
 
     private static final int FORMAT = 1;
     private static final String ERASURE = "erasure";
@@ -67,7 +69,13 @@ public final class RecordText {
                 throw new IOException("its format is " + json.getValue("format") + "; known is " + FORMAT);
             }
             return record(json.getString("name", ""), json, settings(json));
-        } catch (DecodeException | ClassCastException | IllegalArgumentException | Problem e) {
+        } catch (DecodeException e) {
+            // The parser's own text is about its features, and may quote the file.
+            Matcher line = LINE.matcher(String.valueOf(e.getMessage()));
+            throw new IOException("it isn't valid JSON" + (line.find() ? " in line " + line.group(1) : ""), e);
+        } catch (ClassCastException e) {
+            throw new IOException("a field has a value of the wrong type", e);
+        } catch (IllegalArgumentException | Problem e) {
             throw new IOException(e.getMessage(), e);
         }
     }
@@ -120,11 +128,16 @@ public final class RecordText {
         return text.contains(ERASURE) ? ErasureText.of(new JsonObject(text).getJsonObject(ERASURE)) : Erasure.NONE;
     }
 
-    private static JsonObject withAttributes(JsonObject json, StreamRecord record) {
+    /** The chosen settings, as users write them. */
+    public static JsonObject settingsOf(StreamRecord record) {
         JsonObject settings = new JsonObject();
         new TreeMap<>(record.settings())
                 .forEach((setting, value) -> settings.put(setting.key(), setting.format(value)));
-        json.put("settings", settings);
+        return settings;
+    }
+
+    private static JsonObject withAttributes(JsonObject json, StreamRecord record) {
+        json.put("settings", settingsOf(record));
         Adoption adoption = record.adoption();
         if (adoption != null) {
             json.put("adopt", json(adoption));

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * and its text can show the cause. The first cause that has one of its phrases in the text counts.
  */
 public enum RefusalCause {
-    DISK("disk", "the disk of", "No space left"),
+    DISK("disk", "the disk of", "No space left", "when the server started"),
     REDIS_FULL("Redis is full", "OOM"),
     REPLICAS("replicas", "replicas"),
     OWNER("owner", "no node serves", "another owner;", "another owner by now", "shard was taken"),

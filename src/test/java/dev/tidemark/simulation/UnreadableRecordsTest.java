@@ -13,8 +13,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.catalog.RecordText;
+import dev.tidemark.edge.RefusalCause;
+import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.read.Verification;
+import dev.tidemark.support.LogLines;
 import dev.tidemark.tier.backup.BackupJob;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stream without a readable record keeps its name, and takes no other stream's. */
@@ -236,5 +242,73 @@ class UnreadableRecordsTest {
             s.start();
             s.assertWhole("orders", "1");
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aStreamWithoutItsRecordCanBeDeleted(boolean isInRedis) throws Exception {
+        play(SERVER, FOLDERS, s -> {
+            s.archive("orders", "0");
+            Runnable refill = s.world.saveRedis();
+            Path record = stopWith(s, "orders");
+            if (isInRedis) {
+                refill.run();
+            }
+            Files.delete(s.directory().resolve(record));
+            s.start();
+            s.delete("orders");
+            s.run(5_000);
+            assertEquals("", health(s));
+            s.stopAndStart();
+            assertFalse(s.has("orders"));
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        "settings" : \\{ | "settings" : {"archive_max_age":"30 days", | archive_max_age: '30 days'
+        "settings" : \\{ | "settings" : [{ | isn't valid JSON
+        (?s)"deleted".* | '' | isn't valid JSON
+        "deleted" : false | "deleted" : "no" | wrong type
+        """)
+    void eachRefusalNamesTheFileAndItsFault(String intact, String edited, String cause) throws Exception {
+        try (LogLines log = new LogLines()) {
+            play(SERVER, FOLDERS, s -> {
+                Path record = stopWith(s, "orders");
+                Path file = s.directory().resolve(record);
+                Files.writeString(
+                        file,
+                        Files.readString(file)
+                                .replaceFirst(".*checksum.*\n", "")
+                                .replaceFirst(intact, edited));
+                s.start();
+                StreamName name = new StreamName("orders");
+                Problem append = assertThrows(Problem.class, () -> s.append("orders", "2"));
+                assertEquals(RefusalCause.DISK, RefusalCause.of(append));
+                for (String text : List.of(
+                        append.detail(),
+                        health(s),
+                        assertThrows(Problem.class, () -> s.read("orders")).detail(),
+                        assertThrows(
+                                        Problem.class,
+                                        () -> s.call(backend -> backend.reads().seam(name)))
+                                .detail(),
+                        assertThrows(
+                                        Problem.class,
+                                        () -> s.call(backend ->
+                                                backend.reads().verify(name).compose(Verification::next)))
+                                .detail())) {
+                    assertTrue(
+                            text.contains(cause) && text.contains(record.toString()) && text.contains("erase again"),
+                            text);
+                    assertFalse(text.contains("partial copy") || text.contains("delete the"), text);
+                }
+                s.archive("other", "a");
+                s.run(2_000);
+                for (String wrong : List.of("REDACTED", "told of the gaps", "stream.json the folder")) {
+                    assertEquals(List.of(), log.with(wrong));
+                }
+            });
+        }
     }
 }

@@ -611,7 +611,8 @@ public final class StreamSource {
     }
 
     private Problem unreadable(Problem.Kind kind, ArchiveException cause) {
-        return new Problem(kind, "the archive of '" + stream.name() + "' can't be read").causedBy(cause);
+        String why = cause.isAbsent() ? ": " + cause.getMessage() : "";
+        return new Problem(kind, "the archive of '" + stream.name() + "' can't be read" + why).causedBy(cause);
     }
 
     private static int toInt(long bytes) {

@@ -2,7 +2,6 @@ package dev.tidemark.shard.state;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.StreamRecords;
-import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Problem;
@@ -62,9 +61,7 @@ final class DamagedDescriptions {
                             ? record.id().equals(stream)
                             : record.id().name().equals(stream.name()));
             if (!isKnown && !stream.name().isShared() && !isYoung.test(stream.name())) {
-                Path folder = Archive.folderOf(root, stream);
-                Disk.createDirectories(folder);
-                Disk.replace(folder.resolve(StreamRecords.FILE), "In Redis, the record is damaged\n", true);
+                StreamRecords.reserve(Archive.folderOf(root, stream), "Redis, the record is damaged");
             }
         }
     }

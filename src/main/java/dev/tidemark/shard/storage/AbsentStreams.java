@@ -58,8 +58,9 @@ final class AbsentStreams implements StreamDirectory.Unnamed {
     }
 
     private void add(StreamRecord record) {
-        if (listing.hasWrongChecksum(record.id())) {
-            archive.markEdited(record);
+        BadRecord bad = listing.badRecordOf(record.id());
+        if (bad != null) {
+            archive.markUnreadable(record, bad);
         } else {
             archive.markAbsent(record);
         }

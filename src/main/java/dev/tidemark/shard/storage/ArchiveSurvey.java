@@ -2,6 +2,7 @@ package dev.tidemark.shard.storage;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.StreamRecords;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.StartupFolds;
 import dev.tidemark.fold.StreamStore;
@@ -196,7 +197,10 @@ final class ArchiveSurvey implements StartupFolds.Ports {
     }
 
     private void reportMissingFiles() {
-        int count = archives.faults().all().size();
+        // A stream with a faulty record is refused as a whole, and has a line of its own.
+        long count = archives.faults().all().stream()
+                .filter(fault -> !fault.file().equals(StreamRecords.FILE))
+                .count();
         if (count > 0) {
             LOG.warn(
                     "{} files of archives are missing or damaged: the rest is served, readers are told of the gaps",

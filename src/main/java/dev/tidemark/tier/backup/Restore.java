@@ -256,9 +256,7 @@ public final class Restore {
                 throw new IOException("the shared queue " + unusable.why()
                         + ". Put that file back, or get the other streams with 'tidemark restore'");
             }
-            Path folder = root.resolve(unusable.folder().diskFolder());
-            Disk.createDirectories(folder);
-            Disk.replace(folder.resolve(StreamRecords.FILE), "In the tier, " + unusable.why() + "\n", true);
+            StreamRecords.reserve(root.resolve(unusable.folder().diskFolder()), "the tier, " + unusable.why());
         }
     }
 
