@@ -74,6 +74,10 @@ paths:
       responses:
         '200':
           description: A page of streams.
+          headers:
+            Tidemark-Hint:
+              description: For an admin, names the folder of a stream that the list lacks, because its name can't be read. Percent-encoded UTF-8.
+              schema: {type: string}
           content:
             application/json:
               schema:

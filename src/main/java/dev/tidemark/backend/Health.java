@@ -19,6 +19,11 @@ public interface Health {
         return "";
     }
 
+    /** The folders of a single server's streams that no list has, because their names can't be read. */
+    default List<String> unnamedFolders() {
+        return List.of();
+    }
+
     /** The lags of a shard. Walks over all streams, so this is for workers. */
     default Lags lags() {
         return new Lags(false, 0, 0, "");

@@ -42,6 +42,9 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
             converter = PathOption.class)
     private Path directory = Path.of("");
 
+    /** The server's last hint; empty if there was none. */
+    private volatile String hint = "";
+
     private record Outcome(int streams, long bytes, int failures) {}
 
     BackupCommand(Terminal terminal) {
@@ -50,7 +53,7 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
 
     @Override
     public Integer call() {
-        Outcome run = server.ask(this::run);
+        Outcome run = server.askWithHints(text -> hint = text, this::run);
         terminal.clearProgress();
         terminal.print(run.streams + (run.streams == 1 ? " stream" : " streams") + ": " + megabytes(run.bytes) + " new"
                 + (run.failures == 0 ? "" : "; " + run.failures + " not complete") + "\n");
@@ -66,6 +69,7 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
         try (Closeable unused = store.lock("backup.lock", waits)) {
             // The list must be newer than the last run, or that run's new streams would count as deleted.
             List<BackupSource.Listed> streams = source.streams();
+            String unlisted = hint;
             BackupJob job = new BackupJob(source, store, this);
             try {
                 job.run(streams);
@@ -74,7 +78,11 @@ final class BackupCommand implements Callable<Integer>, BackupJob.Listener {
                     LastRunFile.write(store, source.lastRunMs().get());
                 }
             }
-            return new Outcome(streams.size(), job.bytesStored(), job.failures());
+            if (!unlisted.isEmpty()) {
+                terminal.note(unlisted);
+            }
+            // The job has counted an unlisted stream itself if an earlier run has copied that.
+            return new Outcome(job.streams(), job.bytesStored(), Math.max(job.failures(), unlisted.isEmpty() ? 0 : 1));
         } catch (BackupSource.Unreachable e) {
             throw e.failure();
         } catch (IOException e) {

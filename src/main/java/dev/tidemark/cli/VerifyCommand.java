@@ -91,6 +91,9 @@ final class VerifyCommand implements Callable<Integer> {
     /** Names the shard that is being checked in a cluster's tier; else empty. */
     private String inShard = "";
 
+    /** The hint of the list of streams, which names the streams that it lacks; empty if there is none. */
+    private volatile String unlisted = "";
+
     private long damages;
     private long damagesOfStream;
     private long streams;
@@ -114,7 +117,7 @@ final class VerifyCommand implements Callable<Integer> {
         } else if (backup != null) {
             backup(backup);
         } else {
-            int unused = server.ask(client -> online(client));
+            int unused = server.askWithHints(hint -> unlisted = hint, client -> online(client));
         }
         endAll();
         return damages == 0 ? CommandLine.ExitCode.OK : CommandFailure.REFUSED;
@@ -262,6 +265,9 @@ final class VerifyCommand implements Callable<Integer> {
                         .map(one -> one.text("stream", ""))
                         .toList()
                 : List.of(Arguments.stream(only));
+        if (!unlisted.isEmpty()) {
+            finding(true, "unchecked", null, null, unlisted);
+        }
         for (String name : names) {
             try {
                 online(client, new StreamName(name));

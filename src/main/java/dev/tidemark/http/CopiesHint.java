@@ -20,10 +20,14 @@ final class CopiesHint {
                         .collect(Collectors.joining(", "));
     }
 
-    /** The text for {@link #HEADER}: {@code %} and all bytes beyond ASCII are percent-encoded. */
     static String encoded(List<String> collections, Caller caller) {
+        return encoded(text(collections, caller));
+    }
+
+    /** A text for {@link #HEADER}: {@code %} and all bytes beyond ASCII are percent-encoded. */
+    static String encoded(String hint) {
         StringBuilder value = new StringBuilder();
-        for (byte b : text(collections, caller).getBytes(StandardCharsets.UTF_8)) {
+        for (byte b : hint.getBytes(StandardCharsets.UTF_8)) {
             value.append(b < 0 || b == '%' ? String.format("%%%02X", b) : (char) b);
         }
         return value.toString();

@@ -65,7 +65,20 @@ final class StreamRoutes {
         if (exchange.pageWithinMs > 0 && !known.isComplete()) {
             known = known.timeout(exchange.pageWithinMs, TimeUnit.MILLISECONDS);
         }
+        if (caller.isAdmin()) {
+            hintAtUnnamed(exchange, backend.health().unnamedFolders());
+        }
         exchange.onResult(known, all -> exchange.guard(() -> exchange.json(200, list(page, seams, query))));
+    }
+
+    /** Names only one folder, because proxies limit the size of headers. */
+    private static void hintAtUnnamed(Exchange exchange, List<String> folders) {
+        if (!folders.isEmpty()) {
+            String hint = "the list lacks the stream in " + folders.get(0)
+                    + (folders.size() > 1 ? " and " + (folders.size() - 1) + " more" : "")
+                    + ", because its stream.json is missing or damaged: docs/on-call.md#put-back-a-streams-record";
+            exchange.response.headers().set(CopiesHint.HEADER, CopiesHint.encoded(hint));
+        }
     }
 
     private static JsonOut list(ListPage page, List<Future<Seam>> seams, ListQuery query) {

@@ -199,6 +199,9 @@ class FinishIT {
             proxy.stop(0);
         }
         assertTrue(run.err().contains("going has expired or was deleted"), run::err);
+        int left =
+                SERVER.api().get("/v1/streams").json().getJsonArray("streams").size();
+        assertTrue(run.out().contains("\n" + left + " streams: "), run::out);
 
         assertEquals(
                 0, run.command("restore", backup, "--data", dir.resolve("data").toString()), run::err);

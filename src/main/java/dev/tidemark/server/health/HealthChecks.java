@@ -128,6 +128,11 @@ public final class HealthChecks implements Health {
         return checks;
     }
 
+    @Override
+    public List<String> unnamedFolders() {
+        return shard.archive().faults().unnamedFolders();
+    }
+
     private Check disk() {
         DiskWatch.State disk = shard.disk().state();
         String aside = shard.archive().faults().asideWarning();

@@ -48,4 +48,9 @@ public final class RespHealth implements Health {
     public String unsettled() {
         return others.unsettled();
     }
+
+    @Override
+    public List<String> unnamedFolders() {
+        return others.unnamedFolders();
+    }
 }

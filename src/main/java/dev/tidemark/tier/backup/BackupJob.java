@@ -52,6 +52,7 @@ public final class BackupJob {
     private final BackupSource source;
     private final ObjectStore store;
     private final Listener listener;
+    private int kept;
     private int failures;
     private long bytesStored;
 
@@ -59,6 +60,11 @@ public final class BackupJob {
         this.source = source;
         this.store = store;
         this.listener = listener;
+    }
+
+    /** Number of the run's streams, without those that were deleted before they were copied. */
+    public int streams() {
+        return kept;
     }
 
     /** Number of incomplete streams and journals, plus the number of holes and of newly damaged streams. */
@@ -126,6 +132,7 @@ public final class BackupJob {
     private void backUp(Listed stream, Backup backup) throws IOException {
         try {
             copyWithJournals(stream, backup);
+            kept++;
         } catch (Gone e) {
             backup.markAsDeleted(stream.id());
             listener.note(stream.id().name() + " has expired or was deleted during this run");

@@ -377,4 +377,25 @@ class PartialBackupIT {
             assertTrue(verify(scene.backup()).succeeded().text().contains("later: good, 20 events"));
         }
     }
+
+    @Test
+    void aStreamWhoseNameIsLostFailsVerifyAndBackup() throws IOException {
+        try (ServerProcess server = scene.start("ARCHIVE_YOUNG_BYTES", "none")) {
+            assertEquals(
+                    201,
+                    server.api().append("ü/".repeat(60) + "end", List.of("1")).status());
+            server.terminate();
+        }
+        Path record = files(scene.data().resolve("archive"), "stream.json").stream()
+                .filter(file -> file.toString().contains("~"))
+                .findAny()
+                .orElseThrow();
+        CopyScene.cut(record, 60);
+        Disk.deleteTree(scene.data().resolve("redis"));
+        try (ServerProcess server = scene.start("ARCHIVE_YOUNG_BYTES", "none")) {
+            Path folder = scene.data().relativize(record.getParent());
+            assertFails(Command.against(server.url(), "verify"), folder);
+            assertFails(scene.backUp(server), folder);
+        }
+    }
 }
