@@ -114,7 +114,8 @@ final class LimitWarning {
         return bytes <= bytesMax || events == 0
                 ? ""
                 : "may remove about " + (long) Math.ceil(events * (1 - (double) bytesMax / bytes)) + " of " + events
-                        + " events at once, because the archive has " + StreamList.size((double) bytes);
+                        + " events at once, because the archive has " + StreamList.size((double) bytes)
+                        + "; only whole files go, so a long file may stay with all its events";
     }
 
     /** Spells the unit out, because 6m may have been meant as months. */

@@ -69,7 +69,7 @@ public final class ErasureRecorder implements EraseCalls {
         });
     }
 
-    private Future<Void> of(StreamId id, Function<KeeperStream, Future<Void>> call) {
+    private <T> Future<T> of(StreamId id, Function<KeeperStream, Future<T>> call) {
         return Future.succeededFuture().compose(begun -> {
             KeeperStream stream = ports.streams().find(id);
             if (stream == null) {
@@ -178,18 +178,24 @@ public final class ErasureRecorder implements EraseCalls {
     public Future<Void> eraseEvent(StreamId id, Position event) {
         return addSingle(id, event)
                 .recover(failure -> failure instanceof Problem gone && gone.kind() == Problem.Kind.EXPIRED
-                        ? markIfPruned(id, event).compose(marked -> unlessBlank(id, event, gone))
+                        ? markIfPruned(id, event)
+                                .compose(isMarked -> unlessBlank(
+                                        id,
+                                        event,
+                                        isMarked ? gone.saying(gone.detail() + "; " + Erasures.RECORDED) : gone))
                         : Future.failedFuture(failure))
                 .compose(added -> uploadRecord(id));
     }
 
-    private Future<Void> markIfPruned(StreamId id, Position event) {
+    /** True if the event is pruned, and the request is recorded. */
+    private Future<Boolean> markIfPruned(StreamId id, Position event) {
         return of(
                 id,
                 stream -> event.isAfter(ports.reads().prunedThrough(stream))
-                        ? Future.succeededFuture()
+                        ? Future.succeededFuture(false)
                         : markRequested(stream, erasure -> erasure.requested(event))
-                                .compose(marked -> uploadRecord(id)));
+                                .compose(marked -> uploadRecord(id))
+                                .map(true));
     }
 
     /**
@@ -276,6 +282,22 @@ public final class ErasureRecorder implements EraseCalls {
                 .compose(passed -> awaitCheckpoint(stream, copy, checks - 1));
     }
 
+    /** Adds the requested erasures of another record of a stream, which its own record lacks. */
+    public Future<Void> repeat(StreamId id, Erasure other) {
+        return of(
+                id,
+                stream -> writes.revise(
+                                stream,
+                                own -> own.withRequestsOf(other, ports.clock().wallMs()))
+                        .andThen(ended -> announce(stream)));
+    }
+
+    private void announce(KeeperStream stream) {
+        stream.erasing.countOne();
+        stream.wakeFollowers();
+        sweeper.track(stream.record());
+    }
+
     /** Records an erasure, once the live followers have the events that it hides. */
     private Future<Void> revise(KeeperStream stream, UnaryOperator<Erasure> change) {
         String trouble = ports.clock().trouble();
@@ -286,10 +308,6 @@ public final class ErasureRecorder implements EraseCalls {
                 .followers
                 .await(stream)
                 .compose(delivered -> writes.revise(stream, change))
-                .andThen(ended -> {
-                    stream.erasing.countOne();
-                    stream.wakeFollowers();
-                    sweeper.track(stream.record());
-                });
+                .andThen(ended -> announce(stream));
     }
 }

@@ -20,6 +20,9 @@ import java.util.stream.IntStream;
 
 /** Erases events of any stream for a client. Each member of a spread stream erases its own. Any event loop. */
 public final class Erasures {
+    /** The end of the problem's text for a pruned event. Only the text shows that, because it may come from another node. */
+    static final String RECORDED = "the request is recorded: after the next backup, no restore brings the event back";
+
     /**
      * The stream's state after an erasure.
      *
@@ -36,6 +39,11 @@ public final class Erasures {
         this.members = members;
         this.reads = reads;
         this.folds = folds;
+    }
+
+    /** True if an erasure has failed only because the event is pruned, and holds in later restores. */
+    public static boolean isRecorded(Throwable failure) {
+        return failure instanceof Problem gone && gone.detail().endsWith(RECORDED);
     }
 
     /** Erases the events before an id or a cursor, and none that a read after that cursor returns. */

@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The events that were erased in a stream. Each erasure has a <b>stamp</b>: its time in Unix milliseconds, made to rise strictly. Immutable.
@@ -197,6 +199,40 @@ public record Erasure(
                 NONE.proofs,
                 0,
                 Math.max(stamp(), other.stamp()));
+    }
+
+    /**
+     * Repeats the requested erasures of another record of the same stream; equal to this one if it has them all. They get a
+     * new stamp, because sweeps since then have left their payloads. A horizon that only limits have raised isn't
+     * repeated, because a restore may have lowered it on purpose.
+     */
+    public Erasure withRequestsOf(Erasure other, long nowMs) {
+        long laterMs = Math.max(nowMs, other.stamp() + 1);
+        Erasure old = other.aged.requested().isAfter(through())
+                ? raised(other.through(), other.horizon.events, other.horizon.next, laterMs, Aged.Cause.ARCHIVE_MAX_AGE)
+                : this;
+        Aged requests = old.aged.through(other.aged.requested(), Aged.Cause.REQUEST);
+        NavigableSet<Position> lacking = new TreeSet<>(other.singles.keySet());
+        lacking.addAll(other.aged.singles());
+        lacking.removeIf(event -> !event.isAfter(requests.requested())
+                || requests.singles().contains(event)
+                || old.singles.containsKey(event));
+
+        long stamp = Math.max(laterMs, old.stamp() + 1);
+        NavigableMap<Position, Long> blanks = new TreeMap<>(old.singles);
+        NavigableMap<Position, String> cursors = new TreeMap<>(old.proofs);
+        for (Position event : lacking.tailSet(old.through(), false)) {
+            blanks.put(event, stamp);
+            cursors.compute(event, (same, none) -> other.proofs.get(event));
+        }
+        long since = old.isSwept() && blanks.size() > old.singles.size() ? stamp : old.sinceMs;
+        return new Erasure(
+                old.horizon, blanks, cursors, swept, since, requests.with(lacking.headSet(old.through(), true)));
+    }
+
+    /** True if {@link #withRequestsOf} would change anything. */
+    public boolean lacksRequestsOf(Erasure other) {
+        return !withRequestsOf(other, 0).equals(this);
     }
 
     // ---- events

@@ -51,7 +51,11 @@ final class EraseRoutes {
         String token = exchange.caller().name();
         String who =
                 (token.isEmpty() ? "a client" : "token '" + token + "'") + " at " + exchange.request.remoteAddress();
-        erasing.onSuccess(done -> LOG.info("{} has erased {} of stream '{}'", who, what, name));
+        erasing.onComplete(ended -> {
+            if (ended.succeeded() || Erasures.isRecorded(ended.cause())) {
+                LOG.info("{} has erased {} of stream '{}'", who, what, name);
+            }
+        });
         exchange.on(erasing, result -> {
             JsonOut json = new JsonOut(512).ascii("{\"stream\":").string(name.value());
             state(result.seam(), json);

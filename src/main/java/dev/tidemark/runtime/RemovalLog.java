@@ -30,6 +30,9 @@ public final class RemovalLog {
         ERASED("event_max_age has erased %s of %s", "event"),
         OVERDUE("archive_max_age has erased %s of %s", "event"),
         PRUNED("the limits of archives have deleted files with %s of %s", "event"),
+        PRUNED_LOCALLY(
+                "the limits of archives have deleted local files with %s, which object storage may still serve, of %s",
+                "event"),
         PRUNED_IN_TIER("the limits of archives have deleted %s in object storage of %s", "byte"),
         EXPIRED("expiry has deleted %2$s", ""),
         FINISHED("finish_after_idle has finished %2$s", ""),

@@ -279,6 +279,7 @@ public final class Shard {
         // If an event of a collection is erased, its payload can no longer show which source event it copied. proofOf
         // extracts that source's cursor, so that the erasure's record keeps it.
         recorder = new ErasureRecorder(erasing, sweeper, ShardCollections::proofOf);
+        storage.repeatErasuresWith(recorder::repeat);
         ageEraser = new AgeEraser(erasing, recorder, removals);
         lives = new LifetimeRound(
                 streams.lifetimes,
@@ -303,7 +304,10 @@ public final class Shard {
         if (stream != null
                 && stream.settings().prunesArchive()
                 && through.isAfter(stream.erasure().through())) {
-            removals.add(RemovalLog.Kind.PRUNED, id.name(), events);
+            removals.add(
+                    options.tier() == null ? RemovalLog.Kind.PRUNED : RemovalLog.Kind.PRUNED_LOCALLY,
+                    id.name(),
+                    events);
         }
     }
 

@@ -158,7 +158,8 @@ class WrongClockScriptsTest {
                 assertTrue(s.world.bucket.keySet().containsAll(objects));
                 s.run(100_000);
                 assertEquals(List.of("three"), s.read("s").events());
-                log.assertHas("have deleted files with 2 events of 1 stream: 's'");
+                log.assertHas(
+                        "have deleted local files with 2 events, which object storage may still serve, of 1 stream: 's'");
                 log.assertHas("bytes in object storage of 1 stream: 's'");
             });
         }

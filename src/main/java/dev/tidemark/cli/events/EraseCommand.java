@@ -9,8 +9,10 @@ import dev.tidemark.client.Event;
 import dev.tidemark.client.EventReader;
 import dev.tidemark.client.ReadRange;
 import dev.tidemark.client.TidemarkClient;
+import dev.tidemark.client.TidemarkException;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.event.id.Cursor;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Problem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +29,8 @@ import picocli.CommandLine.Option;
 /** {@code erase}: counts the events that would be erased, asks for confirmation, and erases them. */
 @Command(name = "erase", description = "Erase a stream's old events, or one event, for good.")
 public final class EraseCommand extends StreamCommand {
+    private static final String NO_EVENTS = "0 events";
+
     @Option(names = "--before", paramLabel = "ID", description = "Erase all events before this event id or cursor.")
     private @Nullable String before;
 
@@ -72,6 +76,10 @@ public final class EraseCommand extends StreamCommand {
                 : time == null ? client.eraseBefore(name, bound) : client.eraseBefore(name, time));
         terminal.print(stream + ": " + events + " erased\n");
         terminal.flush();
+        if (events.equals(NO_EVENTS)) {
+            terminal.note("if retention has pruned events before that bound, the request is recorded for them:"
+                    + " after the next backup, no restore brings them back");
+        }
         erased.hint().ifPresent(terminal::note);
     }
 
@@ -80,6 +88,14 @@ public final class EraseCommand extends StreamCommand {
         try (InputStream payload = client.call("GET", Map.of(), "streams", name, "events", id)) {
             terminal.note("the event begins with: "
                     + Problem.visible(new String(payload.readNBytes(300), StandardCharsets.UTF_8)));
+            return "1 event";
+        } catch (TidemarkException e) {
+            // A backup may still have a pruned event, so the request must get to the server.
+            if (e.status() != 410
+                    || !String.valueOf(e.getMessage()).contains("is gone: " + Gap.Reason.EXPIRED.text())) {
+                throw e;
+            }
+            terminal.note("retention has pruned the event, but a backup may still have it");
             return "1 event";
         } catch (IOException e) {
             throw CommandFailure.notReachable(CommandFailure.lost(client.toString(), e));
@@ -107,7 +123,7 @@ public final class EraseCommand extends StreamCommand {
             }
         }
         if (lastMs == 0) {
-            return "0 events";
+            return NO_EVENTS;
         }
         try (InputStream response = client.call(
                 "GET",

@@ -6,6 +6,7 @@ import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.FormatGate;
 import dev.tidemark.catalog.RecordStore;
 import dev.tidemark.erase.ErasureTargets;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.fold.FoldMetrics;
@@ -41,6 +42,7 @@ import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -125,6 +127,9 @@ public interface Storage extends FinalStop {
      * @param deployed gets the id of each verticle that has started
      */
     Future<Void> deploy(Consumer<String> deployed);
+
+    /** Sets the call that adds the erasures of the tier's record to an older local one. Precedes {@link #firstListing}. */
+    default void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {}
 
     /**
      * Lists the tier before clients are served, so that reads of old events find it. Fails if the shard can't run with

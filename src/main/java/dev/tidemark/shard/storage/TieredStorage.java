@@ -8,6 +8,7 @@ import dev.tidemark.archive.shared.UnseenEntries;
 import dev.tidemark.archive.store.Pruning;
 import dev.tidemark.catalog.Catalog;
 import dev.tidemark.catalog.RecordStore;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
@@ -30,6 +31,7 @@ import dev.tidemark.tier.owner.UploadedQueue;
 import dev.tidemark.tier.sync.TierStop;
 import dev.tidemark.tier.sync.TierSync;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,9 +41,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The storage of a single server that copies its archives to a tier. The disk stays authoritative, so the tier may be
@@ -50,6 +56,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link SafeMark} returns a position for each stream: here the one up to which the tier has the stream.
  */
 public class TieredStorage extends DiskStorage {
+    private static final Logger LOG = LoggerFactory.getLogger(TieredStorage.class);
+
     /** Longest wait of a start for its first listing of the tier. */
     public static final long FIRST_UPLOAD_WAIT_MS = 5_000;
 
@@ -73,6 +81,12 @@ public class TieredStorage extends DiskStorage {
 
     /** Young streams whose trims wait for the next upload of the shared queue. Guarded by itself. */
     private final Set<KeeperStream> uncopied = new LinkedHashSet<>();
+
+    /** The writes that add erasures of the tier's records to older local ones. Any thread. */
+    private final Map<StreamId, Future<Void>> erasingAgain = new ConcurrentHashMap<>();
+
+    /** Null before {@link #repeatErasuresWith}. */
+    private volatile @Nullable BiFunction<StreamId, Erasure, Future<Void>> repeatErasures;
 
     public TieredStorage(Dependencies dependencies) {
         super(dependencies);
@@ -233,7 +247,13 @@ public class TieredStorage extends DiskStorage {
     @Override
     public Future<?> firstListing() {
         tier.tryStoreWithBeats();
-        return Future.any(tier.upload(), dependencies.vertx().timer(FIRST_UPLOAD_WAIT_MS));
+        Future<?> compared = tier.upload().compose(listed -> Future.join(List.copyOf(erasingAgain.values())));
+        return Future.any(compared, dependencies.vertx().timer(FIRST_UPLOAD_WAIT_MS));
+    }
+
+    @Override
+    public void repeatErasuresWith(BiFunction<StreamId, Erasure, Future<Void>> repeat) {
+        repeatErasures = repeat;
     }
 
     @Override
@@ -291,6 +311,25 @@ public class TieredStorage extends DiskStorage {
         @Override
         public void pruned(StreamId stream, long bytes) {
             dependencies.removals().add(RemovalLog.Kind.PRUNED_IN_TIER, stream.name(), bytes);
+        }
+
+        @Override
+        public void eraseAgain(StreamId id, Erasure inTier) {
+            Promise<Void> stored = Promise.promise();
+            if (erasingAgain.putIfAbsent(id, stored.future()) != null) {
+                return;
+            }
+            dependencies
+                    .vertx()
+                    .runOnContext(later -> Future.succeededFuture()
+                            .compose(begun ->
+                                    Objects.requireNonNull(repeatErasures).apply(id, inTier))
+                            .onFailure(failure -> LOG.warn(
+                                    "{} still lacks erasures of the tier's record: {}", id, failure.getMessage()))
+                            .onComplete(ended -> {
+                                erasingAgain.remove(id);
+                                stored.complete();
+                            }));
         }
 
         @Override

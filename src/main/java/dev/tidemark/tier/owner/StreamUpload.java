@@ -1,13 +1,13 @@
 package dev.tidemark.tier.owner;
 
 import dev.tidemark.archive.ArchiveReader;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.tier.owner.TierObjects.Unconfirmed;
 import dev.tidemark.tier.owner.TierUpload.Source;
 import java.io.IOException;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,8 +42,7 @@ final class StreamUpload {
 
     private final SegmentRetention retention;
 
-    /** Gets the bytes of the segments that the stream's retention has removed. */
-    private final ObjLongConsumer<StreamId> pruned;
+    private final TierUpload.Sources server;
 
     /** The stream's archive and settings, as the caller has last seen them. */
     Source source;
@@ -78,8 +77,8 @@ final class StreamUpload {
     /** The watermark when the present turn began. */
     private Position turnEnd = Position.ZERO;
 
-    StreamUpload(Source source, TierObjects objects, boolean filesLeave, ObjLongConsumer<StreamId> pruned) {
-        this.pruned = pruned;
+    StreamUpload(Source source, TierObjects objects, boolean filesLeave, TierUpload.Sources server) {
+        this.server = server;
         this.source = source;
         this.objects = objects;
         this.filesLeave = filesLeave;
@@ -189,6 +188,7 @@ final class StreamUpload {
                 storeRecord();
             } else {
                 uncompared = true;
+                compareAtStart();
             }
             recorded = source.settings();
             recordedRevision = source.revision();
@@ -196,14 +196,38 @@ final class StreamUpload {
         // Apply retention to the segments. Only removals by the stream's limits are reported.
         long prunedBytes = objects.prune(source, retention);
         if (prunedBytes > 0 && source.settings().prunesArchive()) {
-            pruned.accept(id(), prunedBytes);
+            server.pruned(id(), prunedBytes);
         }
         objects.learnStart(id(), archive, filesLeave, filesExpire());
     }
 
+    /** Finds lacking erasures before clients are served, at least if the listing shows that the records differ. */
+    private void compareAtStart() throws IOException {
+        if (!objects.isOfCluster()) {
+            String record = objects.recordOf(archive());
+            if (objects.records.hasOtherSize(id(), record)) {
+                var unused = reportLackingErasures(record);
+            }
+        }
+    }
+
+    /** True if the tier's record has erasures that the local one lacks. A cluster's owner has its records from there. */
+    private boolean reportLackingErasures(String record) throws IOException {
+        Erasure inTier = objects.isOfCluster() ? null : objects.records.lackedBy(id(), record);
+        if (inTier != null) {
+            server.eraseAgain(id(), inTier);
+        }
+        return inTier != null;
+    }
+
+    /** Stores the local record, unless that would undo erasures. The stream then stays {@link #uncompared}. */
     void storeRecord() throws IOException {
-        var unused = objects.records.store(id(), objects.recordOf(archive()));
-        uncompared = false;
+        String record = objects.recordOf(archive());
+        boolean waits = reportLackingErasures(record);
+        if (!waits) {
+            var unused = objects.records.store(id(), record);
+        }
+        uncompared = waits;
     }
 
     /**

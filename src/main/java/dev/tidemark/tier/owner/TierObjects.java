@@ -287,6 +287,10 @@ class TierObjects {
         unusedSegments.review(new TierSweep(this, index));
     }
 
+    boolean isOfCluster() {
+        return owner.isOfCluster();
+    }
+
     boolean isLoaded() {
         return index.isLoaded();
     }

@@ -32,6 +32,8 @@ final class TierRecords {
     private final Map<StreamObjects, Newest> newest = new ConcurrentHashMap<>();
     /** Deleted streams whose objects wait for their deletion. */
     private final Set<StreamId> beingRemoved = ConcurrentHashMap.newKeySet();
+    /** The streams whose local records the log has named as older. */
+    private final Set<StreamId> reportedOlder = ConcurrentHashMap.newKeySet();
 
     /**
      * A stream's newest record.
@@ -104,6 +106,54 @@ final class TierRecords {
                 : RecordText.parse(StreamObjects.text(store, known.object())).erasure();
     }
 
+    /** True if the newest record is known to differ from a text. Sends no request. */
+    boolean hasOtherSize(StreamId stream, String record) {
+        Newest known = newest.get(StreamObjects.of(stream));
+        return known != null && known.object().bytes() != record.getBytes(StandardCharsets.UTF_8).length;
+    }
+
+    /**
+     * Compares a local record with the one that an earlier process has stored. The local one is older if an operator has
+     * put a copy of the file back.
+     *
+     * @return the erasures of the tier's record if the local one lacks any of them; otherwise null
+     */
+    @Nullable
+    Erasure lackedBy(StreamId stream, String record) throws IOException {
+        StreamObjects objects = StreamObjects.of(stream);
+        Newest known = newest.get(objects);
+        byte[] content = known == null || known.digest() != null ? null : contentOf(known.object());
+        if (known == null || content == null) {
+            return null;
+        }
+        String text = new String(content, StandardCharsets.UTF_8);
+        StreamRecord stored = text.equals(record) ? null : parseUnlessDamaged(text);
+        if (stored != null) {
+            StreamRecord local = RecordText.parse(record);
+            boolean lacks = local.erasure().lacksRequestsOf(stored.erasure());
+            if ((lacks || stored.revision() > local.revision()) && reportedOlder.add(stream)) {
+                LOG.warn(
+                        "the stream.json of {} is older than the tier's record. Requested erasures are taken from the tier, but"
+                                + " settings aren't; the tier had {}",
+                        stream,
+                        RecordText.settingsOf(stored));
+            }
+            if (lacks) {
+                return stored.erasure();
+            }
+        }
+        newest.put(objects, new Newest(known.object(), UUID.nameUUIDFromBytes(content)));
+        return null;
+    }
+
+    private static @Nullable StreamRecord parseUnlessDamaged(String text) {
+        try {
+            return RecordText.parse(text);
+        } catch (IOException damaged) {
+            return null;
+        }
+    }
+
     /** Stores the stream's record, the content of its {@code stream.json}, unless the newest one is the same. Returns its name. */
     String store(StreamId stream, String record) throws IOException {
         StreamObjects objects = StreamObjects.of(stream);
@@ -126,11 +176,18 @@ final class TierRecords {
 
     /** The digest of a record's content; null if the record was removed since the listing. */
     private @Nullable UUID digestOf(Newest record) throws IOException {
-        ObjectStore.Stored object = record.object();
+        if (record.digest() != null) {
+            return record.digest();
+        }
+        byte[] content = contentOf(record.object());
+        return content == null ? null : UUID.nameUUIDFromBytes(content);
+    }
+
+    /** A record's content; null if the record was removed since the listing. */
+    private byte @Nullable [] contentOf(ObjectStore.Stored object) throws IOException {
         try {
-            return record.digest() != null
-                    ? record.digest()
-                    : UUID.nameUUIDFromBytes(store.get(object.name(), 0, (int) object.bytes()));
+            // A bucket refuses an empty range.
+            return object.bytes() == 0 ? new byte[0] : store.get(object.name(), 0, (int) object.bytes());
         } catch (IOException e) {
             // The failure is real if the object is still listed.
             if (store.list(StreamObjects.folderOf(object.name())).contains(object)) {

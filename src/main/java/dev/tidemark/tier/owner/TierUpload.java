@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.QueueComparison;
+import dev.tidemark.event.Erasure;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamId;
@@ -221,6 +222,9 @@ public final class TierUpload {
 
         /** Reports the bytes of segments that a stream's limits have removed. */
         default void pruned(StreamId stream, long bytes) {}
+
+        /** Begins to add the erasures of the tier's record to a stream's own record, which lacks some. Doesn't block. */
+        default void eraseAgain(StreamId stream, Erasure inTier) {}
 
         /** The newest format that the streams in the shared queue may have. The queue's own record doesn't show that. */
         default int format() {
@@ -526,8 +530,8 @@ public final class TierUpload {
 
     @CanIgnoreReturnValue
     private StreamUpload add(Source source) {
-        StreamUpload stream = streams.computeIfAbsent(
-                source.id(), id -> new StreamUpload(source, objects, filesLeave, sources::pruned));
+        StreamUpload stream =
+                streams.computeIfAbsent(source.id(), id -> new StreamUpload(source, objects, filesLeave, sources));
         stream.source = source;
         toRecheck.add(stream);
         return stream;

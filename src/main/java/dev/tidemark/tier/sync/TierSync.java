@@ -146,6 +146,9 @@ public final class TierSync {
         /** Reports the bytes of segments that a stream's limits have removed. */
         void pruned(StreamId stream, long bytes);
 
+        /** Begins to add the erasures of the tier's record to a stream's own record, which lacks some. */
+        void eraseAgain(StreamId stream, Erasure inTier);
+
         /** Wakes an idle stream, so that it is among {@link #streams}; null if it is deleted. */
         @Nullable
         LiveStream wake(StreamId stream);
@@ -378,6 +381,11 @@ public final class TierSync {
         @Override
         public void pruned(StreamId stream, long bytes) {
             shard.pruned(stream, bytes);
+        }
+
+        @Override
+        public void eraseAgain(StreamId stream, Erasure inTier) {
+            shard.eraseAgain(stream, inTier);
         }
 
         @Override

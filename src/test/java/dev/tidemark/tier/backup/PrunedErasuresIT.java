@@ -1,5 +1,6 @@
 package dev.tidemark.tier.backup;
 
+import static dev.tidemark.tier.backup.CopyScene.assertFails;
 import static dev.tidemark.tier.backup.CopyScene.verify;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -137,6 +138,26 @@ class PrunedErasuresIT {
         scene.restore(scene.backup()).succeeded();
         try (ServerProcess restored = ServerProcess.start(scene.restored())) {
             assertErased(restored, ids);
+        }
+    }
+
+    @Test
+    void theCommandAndTheLogReportTheRequests() throws IOException {
+        try (ServerProcess server = scene.start()) {
+            set(server, "archive_max_age", "300d");
+            List<String> ids = days.archive(server.api(), "s", 120, 0);
+            prune(server, "archive_max_age", "30d");
+            assertFails(Command.against(server.url(), "erase", "s", "--id", ids.get(150)), "--yes erases");
+            Command single = Command.against(server.url(), "erase", "s", "--id", ids.get(150), "--yes");
+            assertFails(single, "410");
+            assertFails(single, "the request is recorded");
+            Waiting.await().until(() -> server.log().toString().contains("has erased event " + ids.get(150)));
+            Command old = Command.against(server.url(), "erase", "s", "--before", ids.get(100), "--yes")
+                    .succeeded();
+            assertEquals("s: 0 events erased\n", old.text());
+            assertTrue(old.err().contains("the request is recorded"), old::err);
+            Command lower = Command.against(server.url(), "streams", "set", "s", "archive_max_bytes=64KiB");
+            assertTrue(lower.err().contains("a long file may stay"), lower::err);
         }
     }
 }
