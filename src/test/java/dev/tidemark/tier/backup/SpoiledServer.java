@@ -37,6 +37,9 @@ import java.util.stream.Stream;
 record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events, Set<String> erased, String position) {
     private static final List<String> STREAMS = List.of("long", "moved", "jobs", "young", "tiny");
 
+    /** Polls after which a stream whose files haven't moved gets another day's events. */
+    private static final int POLLS_A_DAY = 400;
+
     static String[] settings(CopyScene scene) throws IOException {
         return new String[] {
             "ARCHIVE_YOUNG_BYTES",
@@ -86,10 +89,16 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             Waiting.await("two long files")
                     .ignoreExceptions()
                     .until(() -> PastDays.rollFiles(scene.data(), "long").size() > 1);
-            Waiting.await("moved files")
-                    .ignoreExceptions()
-                    .until(() -> !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
-                            .isEmpty());
+            // The newest file never leaves the disk, and older releases may check again only after a fold.
+            int[] polls = {0};
+            Waiting.await("moved files").ignoreExceptions().until(() -> {
+                if (++polls[0] % POLLS_A_DAY == 0) {
+                    int ago = 148 - polls[0] / POLLS_A_DAY;
+                    new PastDays(10).archive(api, "moved", ago, ago - 1);
+                }
+                return !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
+                        .isEmpty();
+            });
             assertEquals(201, api.append("tiny", List.of("\"tiny\"")).status());
             assertEquals(204, api.delete("gone").status());
             Map<String, String> before = new HashMap<>(Read.of(server, "long").events());
