@@ -40,7 +40,8 @@ public record ContentList(String object, Map<String, Entry> entries, boolean isD
      * @param text in a backup, a spare copy of the record's content; otherwise empty
      * @param cut in a backup, the newest cut of a spread stream
      * @param bytes in a backup, the size of the segments up to {@code segment}, by which a run notices one that was cut
-     * @param end in a backup, the server's watermark, if its newest events were unreadable; otherwise {@link Position#ZERO}
+     * @param end in a backup, the server's watermark, if its newest events were unreadable. In a tier, the end of moved
+     *     files whose segments were lost before any list named them. Otherwise {@link Position#ZERO}
      * @param damaged in a backup, the segments that each run tries to replace, because they lack events
      */
     public record Entry(

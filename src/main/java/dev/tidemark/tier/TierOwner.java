@@ -191,6 +191,17 @@ public final class TierOwner {
         return newest;
     }
 
+    /**
+     * The tier's list of its content, if this data directory has stored it in its last run, and no server has owned the
+     * tier since; otherwise {@link ContentList#NONE}. Call {@link #listNewestClaim} first.
+     */
+    public ContentList listOfLastRun() throws IOException {
+        String last = lastOwner(
+                claims.stream().filter(claim -> !claim.name().equals(name)).toList());
+        ContentList list = last.endsWith("_" + server) ? ContentList.read(store) : ContentList.NONE;
+        return list.object().isEmpty() || list.epoch() == epochOf(last) ? list : ContentList.NONE;
+    }
+
     /** True if a segment's ids were assigned by a server, unlike those of an adopted stream or the shared queue. */
     private static boolean hasOurIds(String segment) {
         StreamObjects stream = StreamObjects.owning(segment);

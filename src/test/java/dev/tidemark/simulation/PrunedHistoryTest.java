@@ -7,6 +7,7 @@ import static dev.tidemark.simulation.ShardScene.FOLDERS;
 import static dev.tidemark.simulation.ShardScene.YOUNG;
 import static dev.tidemark.simulation.ShardScene.play;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -16,14 +17,23 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.support.OlderMarker;
+import dev.tidemark.support.client.PastDays;
+import dev.tidemark.tier.ContentList;
+import dev.tidemark.tier.owner.Tier;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -121,17 +131,44 @@ class PrunedHistoryTest {
                 .toList();
     }
 
+    private static String health(ShardScene s) {
+        return Objects.requireNonNull(s.figures().tier()).metrics().warning();
+    }
+
+    /** Releases before 0.6.0 didn't list the content of a tier. */
+    private static void removeList(ShardScene s) {
+        s.world
+                .bucket
+                .keySet()
+                .removeAll(List.copyOf(s.objects(ContentList.ROOT).keySet()));
+    }
+
+    /** Lets old files move to the tier, and stops the server. */
+    private static List<Position> moveFiles(ShardScene s) throws IOException {
+        s.create("s", Map.of("archive_max_age", "15d", "live_max_age", "1s"));
+        List<Position> ids = days(s, 8);
+        run(s, 660_000);
+        s.stop();
+        return ids;
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {0, 2})
-    void anOlderMarkerExcusesNoLostSegment(int kept) throws Exception {
+    @CsvSource({"0, false", "2, false", "0, true", "2, true"})
+    void anOlderMarkerExcusesNoLostSegment(int kept, boolean hasList) throws Exception {
         play(SERVER_WITH_TIER, FOLDERS + QUICK + " tier.local_max_age=2d", s -> {
-            s.create("s", Map.of("archive_max_age", "15d", "live_max_age", "1s"));
-            List<Position> ids = days(s, 8);
-            run(s, 660_000);
-            s.stop();
+            List<Position> ids = moveFiles(s);
             OlderMarker.writeIn(s.directory(), "s");
+            if (!hasList) {
+                removeList(s);
+            }
             List<String> segments = segments(s);
             s.world.bucket.keySet().removeAll(segments.subList(kept, segments.size()));
+            // The first start lists the tier's content as it finds it, and uploads nothing.
+            s.settings.put("tier.max_lag", "1h");
+            s.start();
+            run(s, 20_000);
+            s.kill();
+            s.settings.put("tier.max_lag", "1s");
             s.start();
             run(s, 660_000);
             ScriptedClient.Read read = s.read("s");
@@ -140,6 +177,110 @@ class PrunedHistoryTest {
             }
             assertTrue(read.byId().keySet().containsAll(ids.subList(0, 2 * kept)));
             assertTrue(segments(s).containsAll(segments.subList(0, kept)));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void healthNamesALostEndUntilItsSegmentsAreBack(int kept) throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + QUICK + " tier.local_max_age=2d", s -> {
+            List<Position> ids = moveFiles(s);
+            List<String> segments = segments(s);
+            Map<String, byte[]> lost = new TreeMap<>(s.world.bucket);
+            lost.keySet().retainAll(segments.subList(kept, segments.size()));
+            s.world.bucket.keySet().removeAll(lost.keySet());
+            for (int starts = 0; starts < 2; starts++) {
+                s.start();
+                run(s, 60_000);
+                assertTrue(History.liesIn(s.read("s").gaps(), ids.get(2 * kept)));
+                assertTrue(health(s).contains("segments are missing"), health(s));
+                s.stop();
+            }
+            s.world.bucket.putAll(lost);
+            s.start();
+            run(s, 60_000);
+            assertEquals(ids, List.copyOf(s.read("s").byId().keySet()));
+            assertFalse(health(s).contains("segments are missing"), health(s));
+        });
+    }
+
+    /**
+     * @param hasList false for 0.5.0
+     * @param hasNote true as after a long outage of the tier, which an earlier pruning has made a needed one
+     */
+    @ParameterizedTest
+    @CsvSource({"true, false, none", "true, true, none", "true, true, 30d", "false, false, none"})
+    void eventsThatExpiredBeforeTheirUploadAreNoLoss(boolean hasList, boolean hasNote, String localMaxAge)
+            throws Exception {
+        play(SERVER_WITH_TIER, FOLDERS + QUICK, s -> {
+            s.create("s", Map.of("archive_max_age", "50h", "live_max_age", "1s"));
+            days(s, 1);
+            s.stop();
+            s.settings.put("tier.url", "none");
+            s.start();
+            days(s, 5);
+            run(s, 180_000);
+            s.create("s", Map.of("archive_max_age", "15d"));
+            List<String> left = s.read("s").events();
+            s.stop();
+            OlderMarker.writeIn(s.directory(), "s");
+            if (!hasList) {
+                removeList(s);
+            }
+            if (hasNote) {
+                Files.writeString(s.directory().resolve(Tier.NEEDED), "");
+            }
+            s.settings.put("tier.url", ShardScene.TIER);
+            s.settings.put("tier.local_max_age", localMaxAge);
+            for (int starts = 0; starts < 2; starts++) {
+                s.start();
+                run(s, 10_000);
+                s.assertWhole("s", left);
+                assertFalse(health(s).contains("segments are missing"), health(s));
+                s.stop();
+            }
+            s.startFromTier();
+            run(s, 10_000);
+            s.assertWhole("s", left);
+        });
+    }
+
+    /** The file of a day has two events. The bound lies in the missing file, or just after it. */
+    @ParameterizedTest
+    @CsvSource({"0, 1", "0, 2", "2, 5", "2, 6"})
+    void anErasureCoversAMissingFile(int day, int erased) throws Exception {
+        play(SERVER, FOLDERS + QUICK + " erase_within=1m", s -> {
+            s.create("s", Map.of("archive_max_age", "15d", "live_max_age", "1s"));
+            List<Position> ids = days(s, 5);
+            List<Position> left = ids.subList(erased, ids.size());
+            Backups backups = new Backups(s.world, s.site, s.model, s.writers);
+            assertTrue(backups.runUnchecked());
+            s.stop();
+            Path missing = PastDays.rollFiles(s.directory(), "s").get(day);
+            Path name = s.directory().relativize(missing);
+            byte[] content = Files.readAllBytes(missing);
+            Files.delete(missing);
+            s.start();
+            run(s, 5_000);
+            s.call(backend ->
+                    backend.erasures().before(NAME, EventId.of(left.get(0)).toString()));
+            run(s, 120_000);
+            assertEquals(erased % 2 == 0, s.kept("s").erasure().isSwept());
+            assertTrue(backups.runUnchecked());
+
+            s.stop();
+            Files.write(s.directory().resolve(name), content);
+            s.start();
+            assertEquals(left, List.copyOf(s.read("s").byId().keySet()));
+            run(s, 120_000);
+            assertTrue(s.kept("s").erasure().isSwept());
+            Path file = s.directory().resolve(name);
+            assertFalse(Files.exists(file) && Arrays.equals(content, Files.readAllBytes(file)));
+
+            backups.restore(true);
+            s.start();
+            run(s, 20_000);
+            assertEquals(left, List.copyOf(s.read("s").byId().keySet()));
         });
     }
 

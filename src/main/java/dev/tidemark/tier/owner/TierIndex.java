@@ -42,37 +42,57 @@ final class TierIndex {
     /** True if no server has used the tier before. The operator has then given up the files in any earlier tier. */
     private volatile boolean isNew;
 
-    /** True if the data directory had events only in its tier when the tier was listed. */
-    private volatile boolean isNeeded;
+    private volatile OlderMarkers olderMarkers = OlderMarkers.NOTHING_MOVED;
 
     /** False until the tier was listed for the first time. Its content is unknown before that. */
     boolean isLoaded() {
         return loaded;
     }
 
-    void loaded(Map<StreamObjects, Copied> found, boolean isNewTier, boolean isTierNeeded) {
+    void loaded(Map<StreamObjects, Copied> found, boolean isNewTier, OlderMarkers markers) {
         isNew = isNewTier;
-        isNeeded = isTierNeeded;
+        olderMarkers = markers;
         streams.putAll(found);
         loaded = true;
     }
 
-    /**
-     * True if an archive's pruned files may have moved to the tier. If their marker doesn't say, they may have, unless
-     * the tier has nothing of the stream, and the directory has never needed it.
-     */
-    boolean mayHaveMoved(ArchiveReader local, SegmentChain segments) {
+    /** The position up to which retention is known to have removed the local files. */
+    Position expiredThrough(StreamObjects stream, ArchiveReader local, SegmentChain segments) {
+        // Read the range first: an expiry that follows covers it too.
+        Position pruned = Beginning.of(local.removed()).recorded();
         Removal removal = local.removal();
-        return removal == Removal.MOVED || (removal == Removal.UNKNOWN && (isNeeded || !segments.isEmpty()));
+        return removal == Removal.EXPIRED || (removal == Removal.UNKNOWN && hasExpired(stream, pruned, segments))
+                ? pruned
+                : Position.ZERO;
+    }
+
+    /** True if the files of a marker that is {@link Removal#UNKNOWN} are known to have expired. */
+    boolean hasExpired(StreamObjects stream, Position pruned, SegmentChain segments) {
+        return olderMarkers.hasExpired(stream, pruned, segments);
+    }
+
+    /**
+     * True if retention has removed local events that the tier lacks. Lost files don't count: the tier may have the
+     * only copy of their events. Nor do files that may have moved to the tier.
+     */
+    boolean hasExpiredBeyond(StreamObjects stream, ArchiveReader local, SegmentChain segments) {
+        return expiredThrough(stream, local, segments).isAfter(segments.through());
+    }
+
+    /** True if an archive has pruned files that may have moved to the tier. */
+    boolean mayHaveMoved(StreamObjects stream, ArchiveReader local, SegmentChain segments) {
+        return Beginning.of(local.removed()).recorded().isAfter(expiredThrough(stream, local, segments));
     }
 
     /**
      * The events that are gone from a local archive, judged as if the tier had none of them. Files that have moved to
      * the tier count as expired only as far as the tier's pruning marker reaches.
      */
-    Beginning goneFrom(ArchiveReader local, SegmentChain segments) {
+    Beginning goneFrom(StreamObjects stream, ArchiveReader local, SegmentChain segments) {
         Beginning onDisk = Beginning.of(local.removed());
-        return mayHaveMoved(local, segments) && !isNew ? new Beginning(segments.skipped(), onDisk.missing()) : onDisk;
+        return mayHaveMoved(stream, local, segments) && !isNew
+                ? new Beginning(segments.skipped(), onDisk.missing())
+                : onDisk;
     }
 
     Copied of(StreamId stream) {

@@ -1,9 +1,12 @@
 package dev.tidemark.tier.owner;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.tidemark.archive.Removal;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.tier.ContentList;
 import dev.tidemark.tier.ObjectStore;
+import dev.tidemark.tier.StreamObjects;
 import dev.tidemark.tier.segment.SegmentChain;
 import java.io.IOException;
 import java.io.Writer;
@@ -82,10 +85,12 @@ final class TierList {
         List<ContentList.Entry> entries = new ArrayList<>();
         records.present().forEach((stream, record) -> {
             // An operator may remove the copy of a stream that this server doesn't have.
-            if (Files.isDirectory(archive.resolve(stream.diskFolder()))) {
+            Path folder = archive.resolve(stream.diskFolder());
+            if (Files.isDirectory(folder)) {
                 SegmentChain segments = index.of(stream).segments();
                 String last = segments.isEmpty() ? "" : segments.last().object().name();
-                entries.add(new ContentList.Entry(stream.folder(), record, last));
+                entries.add(new ContentList.Entry(
+                        stream.folder(), record, "", last, "", 0, lostEnd(stream, folder, segments), List.of()));
             }
         });
         if (!entries.isEmpty()) {
@@ -93,6 +98,17 @@ final class TierList {
         }
         listedWrites = writer.writes();
         return entries.size();
+    }
+
+    /**
+     * The end of the files that may have moved to the tier under an older marker, if the copy ends earlier; otherwise
+     * {@link Position#ZERO}. A list without it would convince the next start that these files have expired.
+     */
+    private Position lostEnd(StreamObjects stream, Path folder, SegmentChain segments) {
+        Position pruned = Removal.unknownThrough(folder);
+        return pruned.isAfter(segments.through()) && !index.hasExpired(stream, pruned, segments)
+                ? pruned
+                : Position.ZERO;
     }
 
     private void put(List<ContentList.Entry> entries) throws IOException {

@@ -6,7 +6,6 @@ import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.CopiedPages;
 import dev.tidemark.archive.FileRule;
-import dev.tidemark.archive.Removal;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.catalog.RecordText;
 import dev.tidemark.event.Erasure;
@@ -99,6 +98,9 @@ class TierObjects {
      */
     private final Path needed;
 
+    /** True if old local files leave the disk once the tier has them. */
+    private final boolean filesLeave;
+
     private final IntSupplier youngFormat;
     private final Clock clock;
 
@@ -161,6 +163,7 @@ class TierObjects {
             TierIndex index,
             TierOwner owner,
             Path data,
+            boolean filesLeave,
             IntSupplier youngFormat,
             Clock clock,
             TierMetrics metrics) {
@@ -169,6 +172,7 @@ class TierObjects {
         this.index = index;
         this.owner = owner;
         this.needed = data.resolve(Tier.NEEDED);
+        this.filesLeave = filesLeave;
         this.clock = clock;
         this.metrics = metrics;
         check = new OwnershipCheck(owner, clock);
@@ -250,7 +254,18 @@ class TierObjects {
             }
         }
         owner.outdated().forEach(deletions::soon);
-        index.loaded(copied, newest.isEmpty(), Files.exists(needed));
+        index.loaded(copied, newest.isEmpty(), olderMarkers(copied));
+    }
+
+    private OlderMarkers olderMarkers(Map<StreamObjects, Copied> copied) {
+        OlderMarkers markers = new OlderMarkers(Files.exists(needed), filesLeave, null);
+        try {
+            return markers.equals(OlderMarkers.NOTHING_MOVED) ? markers : markers.with(owner.listOfLastRun(), copied);
+        } catch (IOException e) {
+            // Uploads don't need the list.
+            LOG.warn("the tier's list of its content can't be read: {}", e.getMessage());
+            return markers;
+        }
     }
 
     /**
@@ -332,14 +347,15 @@ class TierObjects {
      * @param erased the stream's horizon
      */
     void reportMissingSegments(StreamId stream, ArchiveReader archive, Position erased) {
-        SegmentChain segments = index.of(stream).segments();
-        Position begin = index.mayHaveMoved(archive, segments) ? localBegin(archive) : Position.ZERO;
+        StreamObjects objects = StreamObjects.of(stream);
+        SegmentChain segments = index.of(objects).segments();
+        Position begin = index.mayHaveMoved(objects, archive, segments) ? localBegin(archive) : Position.ZERO;
         boolean hasHole = begin.isAfter(erased)
                 && segments.holes().stream()
                         .anyMatch(hole ->
                                 hole.after().isBefore(begin) && hole.through().isAfter(erased));
         boolean endsEarly = begin.isAfter(Position.max(erased, segments.through()))
-                && index.goneFrom(archive, segments).isLost();
+                && index.goneFrom(objects, archive, segments).isLost();
         metrics.setLacking(stream, hasHole || endsEarly);
     }
 
@@ -407,7 +423,7 @@ class TierObjects {
         // Local files may be removed while the segment is packed, which makes storeNext() give up. Try again then.
         while (true) {
             Position begin = localBegin(archive);
-            Unconfirmed stored = storeNext(stream, settings, archive, begin, awaited);
+            Unconfirmed stored = storeNext(source, archive, begin, awaited);
             if (stored != null || begin.equals(localBegin(archive))) {
                 return stored;
             }
@@ -421,11 +437,12 @@ class TierObjects {
      * @param begin the {@link #localBegin} on which the choice rests
      */
     private @Nullable Unconfirmed storeNext(
-            StreamId stream, StreamSettings settings, ArchiveReader archive, Position begin, boolean awaited)
-            throws IOException {
+            TierUpload.Source source, ArchiveReader archive, Position begin, boolean awaited) throws IOException {
+        StreamId stream = source.id();
+        StreamSettings settings = source.settings();
         StreamObjects objects = StreamObjects.of(stream);
         SegmentChain segments = index.of(objects).segments();
-        if (!segments.isEmpty() && hasExpiredBeyond(archive, segments.through())) {
+        if (!segments.isEmpty() && index.hasExpiredBeyond(objects, archive, segments)) {
             // Retention has pruned events while the tier was unreachable, so the local files begin after the copy's
             // end. The copy can have no hole. So begin it anew: one segment from the start of the local files replaces
             // all old ones, whose events have expired too. The copy's start must then be read again (null).
@@ -435,6 +452,15 @@ class TierObjects {
                 only.replacesExpired = true;
             }
             return only;
+        }
+        Position pruned = Beginning.of(archive.removed()).recorded();
+        if (pruned.isAfter(segments.through())
+                && pruned.isAfter(source.erased())
+                && !stream.name().isHidden()
+                && index.goneFrom(objects, archive, segments).recorded().isBefore(pruned)) {
+            // The tier has lost the segments of files that had moved there. Leave their place free. Then the names
+            // show the loss to every later start, and the segments count again if they are put back.
+            return storeFrom(objects, settings, archive, begin, segments, pruned);
         }
         // Try to replace a small newest segment with a longer one, which keeps the number of objects low. The old and
         // the new events must be allowed to share a segment, because a segment expires as a whole. With daily files
@@ -485,21 +511,6 @@ class TierObjects {
         // The period is a day, or the greatest age of events if that is shorter. Round up to its next multiple.
         long spanMs = Math.min(TimeUnit.DAYS.toMillis(1), Math.max(1, settings.archiveMaxAgeMs()));
         return Position.before((event.ms() / spanMs + 1) * spanMs);
-    }
-
-    /**
-     * True if retention has removed local events that the tier lacks. Lost files don't count: the tier may have the
-     * only copy of their events. Nor do files that may have moved to the tier.
-     */
-    static boolean hasExpiredBeyond(ArchiveReader archive, Position copied) {
-        return expiredThrough(archive).isAfter(copied);
-    }
-
-    /** The position up to which retention is known to have removed the local files. */
-    private static Position expiredThrough(ArchiveReader archive) {
-        // Read the range first: an expiry that follows covers it too.
-        Position recorded = Beginning.of(archive.removed()).recorded();
-        return archive.removal() == Removal.EXPIRED ? recorded : Position.ZERO;
     }
 
     /** The position up to which events are gone from the local disk; {@link Position#ZERO} if none are. */
@@ -580,7 +591,8 @@ class TierObjects {
             // If the new segment replaces an old one, it must have all events of the old one. Give the reader the old
             // end, so that hasAllOfEarlier() can check that below.
             copy.setEarlierEnd(segments.through());
-            copy.judgeBeginningBy(() -> index.goneFrom(archive, segments).gaps());
+            copy.judgeBeginningBy(
+                    () -> index.goneFrom(objects, archive, segments).gaps());
             Erasure erasure = RecordText.erasureIn(recordOf(archive));
             // Erased events are uploaded as blanks.
             copy.blank(erasure);
@@ -731,7 +743,10 @@ class TierObjects {
      */
     int expired(TierUpload.Source source, SegmentRetention retention) {
         ArchiveReader archive = source.archive().get();
-        return retention.expired(source, index.of(source.id()), localBegin(archive), expiredThrough(archive));
+        StreamObjects objects = StreamObjects.of(source.id());
+        Copied copied = index.of(objects);
+        return retention.expired(
+                source, copied, localBegin(archive), index.expiredThrough(objects, archive, copied.segments()));
     }
 
     /** Removes the segments that are {@link #expired}, and returns their bytes. */

@@ -135,7 +135,7 @@ final class TieredArchive implements ArchiveReader {
     private boolean continues(Copied copied, Position localBegin) {
         return !copied.segments().isEmpty()
                 && copied.segments().first().range().after().isBefore(localBegin)
-                && !TierObjects.hasExpiredBeyond(local, copied.through());
+                && !index.hasExpiredBeyond(stream, local, copied.segments());
     }
 
     /**
@@ -226,7 +226,7 @@ final class TieredArchive implements ArchiveReader {
             return List.of();
         }
         if (start == null) {
-            return index.goneFrom(local, older.segments()).gaps();
+            return index.goneFrom(stream, local, older.segments()).gaps();
         }
         // With the tier, only the events before the copy's start are gone. The first waypoint records their removal,
         // unless segments are missing before it.
