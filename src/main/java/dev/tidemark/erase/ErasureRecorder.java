@@ -127,41 +127,74 @@ public final class ErasureRecorder implements EraseCalls {
     Future<Void> raiseHorizon(StreamId id, Position bound, Aged.Cause cause) {
         return of(
                 id,
-                stream -> newestThrough(stream, bound)
-                        .compose(last -> last.equals(Position.ZERO)
-                                ? Future.succeededFuture()
-                                : awaitDurable(stream, last)
-                                        .compose(kept -> ports.reads().eventsThrough(stream, last))
-                                        .compose(events -> after(stream, last)
-                                                .compose(next -> revise(
-                                                        stream,
-                                                        erasure -> erasure.raised(
-                                                                last,
-                                                                events,
-                                                                next,
-                                                                ports.clock().wallMs(),
-                                                                cause))))));
+                stream -> newestThrough(stream, bound).compose(found -> {
+                    // A request covers unreadable events too, because their file may be put back, and a backup may have
+                    // them.
+                    Position last = cause == Aged.Cause.REQUEST ? Position.min(found.newest(), bound) : found.event();
+                    return last.isAfter(stream.erasure().through())
+                            ? awaitDurable(stream, last)
+                                    .compose(kept -> last.equals(found.event())
+                                            ? atEvent(stream, last)
+                                            : inDamage(stream, last, found.event()))
+                                    .compose(cut -> revise(
+                                            stream,
+                                            erasure -> erasure.raised(
+                                                    last,
+                                                    cut.events(),
+                                                    cut.next(),
+                                                    ports.clock().wallMs(),
+                                                    cause)))
+                            : Future.succeededFuture();
+                }));
     }
 
-    private Future<Position> newestThrough(KeeperStream stream, Position bound) {
+    /** The number of events up to a new horizon, and the event after it. */
+    private record Cut(long events, Position next) {}
+
+    private Future<Cut> atEvent(KeeperStream stream, Position last) {
+        return ports.reads()
+                .eventsThrough(stream, last)
+                .compose(events -> after(stream, last).map(next -> new Cut(events, next.event())));
+    }
+
+    /**
+     * The cut at an unreadable position. Inside a damaged range, both of its values are lower bounds.
+     *
+     * @param readable the newest event before that position; {@link Position#ZERO} if there is none
+     */
+    private Future<Cut> inDamage(KeeperStream stream, Position last, Position readable) {
+        return after(stream, last).compose(next -> {
+            if (next.damagedThrough().equals(Position.ZERO) && next.event().isAfter(last)) {
+                return ports.reads()
+                        .eventsThrough(stream, next.event())
+                        .map(events -> new Cut(events - 1, next.event()));
+            }
+            Future<Long> counted = readable.equals(Position.ZERO)
+                    ? Future.succeededFuture(stream.erasure().horizon().events())
+                    : ports.reads().eventsThrough(stream, readable);
+            return counted.map(events -> new Cut(events, EventId.firstAbove(last)));
+        });
+    }
+
+    private Future<FirstEvent.Found> newestThrough(KeeperStream stream, Position bound) {
         if (!bound.isAfter(stream.erasure().through()) || bound.ms() < EventId.EPOCH_MS) {
-            return Future.succeededFuture(Position.ZERO);
+            return Future.succeededFuture(FirstEvent.Found.NOTHING);
         }
         String before = bound.ms() >= EventId.LAST_MS
                 ? null
                 : new Cursor(stream.id().generation(), EventId.firstAbove(bound)).toString();
         return ports.reads()
                 .scan(stream.name(), new ReadRequest(null, before, null, null, 2, true, View.LIVE, true))
-                .compose(scan -> FirstEvent.event(scan, true));
+                .compose(scan -> FirstEvent.find(scan, true));
     }
 
-    private Future<Position> after(KeeperStream stream, Position event) {
+    private Future<FirstEvent.Found> after(KeeperStream stream, Position event) {
         return ports.reads()
                 .scan(
                         stream.name(),
                         new PositionRange(
                                 event, Position.max(event, ports.reads().watermark(stream)), 1, false))
-                .compose(scan -> FirstEvent.event(scan, false));
+                .compose(scan -> FirstEvent.find(scan, false));
     }
 
     /** Records the first event after the horizon, once that is archived. */
@@ -171,7 +204,8 @@ public final class ErasureRecorder implements EraseCalls {
                 .compose(next -> ports.streams()
                         .revise(
                                 stream,
-                                erasure -> erasure.followedBy(last, Position.max(next, EventId.firstAbove(last)))));
+                                erasure -> erasure.followedBy(
+                                        last, Position.max(next.event(), EventId.firstAbove(last)))));
     }
 
     @Override

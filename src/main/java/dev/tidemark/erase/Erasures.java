@@ -64,15 +64,16 @@ public final class Erasures {
             }
             // A call that failed halfway has hidden the events of all members, and only some have erased them.
             return reads.scan(name, newest)
-                    .compose(scan -> FirstEvent.event(scan, true))
-                    .compose(last -> makeFinal(name, last).map(seam -> boundOfMembers(last, bound, seam)))
+                    .compose(scan -> FirstEvent.find(scan, true))
+                    .compose(found -> makeFinal(name, found.event())
+                            .map(seam -> boundOfMembers(Position.min(found.newest(), bound), bound, seam)))
                     .compose(last -> Future.join(IntStream.range(0, target.members())
                             .mapToObj(member -> members.apply(name, member).eraseThrough(id, last))
                             .toList()));
         });
     }
 
-    /** @param last the newest event up to the bound. Without one, the request may still concern pruned events */
+    /** @param last the newest event up to the bound, readable or not. Without one, the request may still concern pruned events */
     private static Position boundOfMembers(Position last, Position bound, Seam seam) {
         Position found =
                 last.equals(Position.ZERO) || !seam.losses().isEmpty() ? Position.min(bound, seam.frontier()) : last;

@@ -1,6 +1,7 @@
 package dev.tidemark.erase;
 
 import dev.tidemark.event.Finish;
+import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.read.Reads;
@@ -10,16 +11,46 @@ import io.vertx.core.Future;
 final class FirstEvent {
     private FirstEvent() {}
 
+    /**
+     * The beginning of a read.
+     *
+     * @param event {@link Position#ZERO} if there is none
+     * @param damagedThrough the highest end of the damaged ranges that the read has passed; {@link Position#ZERO} if none
+     */
+    record Found(Position event, Position damagedThrough) {
+        static final Found NOTHING = new Found(Position.ZERO, Position.ZERO);
+
+        /** The newest event that a falling read has found, or that it may have passed in a damaged range. */
+        Position newest() {
+            return Position.max(event, damagedThrough);
+        }
+    }
+
     /** The first event of a scan; {@link Position#ZERO} if there is none. A falling read skips a finish. */
     static Future<Position> event(Reads.Scan scan, boolean isFalling) {
+        return find(scan, isFalling).map(Found::event);
+    }
+
+    /** Like {@link #event}, with the damage before that event. */
+    static Future<Found> find(Reads.Scan scan, boolean isFalling) {
+        return find(scan, isFalling, Position.ZERO);
+    }
+
+    private static Future<Found> find(Reads.Scan scan, boolean isFalling, Position damagedBefore) {
         return scan.next(1, 1).compose(page -> {
             if (!page.complete()) {
                 throw Problem.unavailable(Problem.Stored.NO, "a part of the stream can't be read now; try again");
             }
+            Position damaged = page.gaps().stream()
+                    .filter(gap -> gap.reason() == Gap.Reason.DAMAGED)
+                    .map(Gap::to)
+                    .reduce(damagedBefore, Position::max);
             if (!page.events().isEmpty() && !(isFalling && Finish.atEnd(page.events()) != null)) {
-                return Future.succeededFuture(page.events().get(0).first());
+                return Future.succeededFuture(new Found(page.events().get(0).first(), damaged));
             }
-            return page.end() ? Future.succeededFuture(Position.ZERO) : event(scan, isFalling);
+            return page.end()
+                    ? Future.succeededFuture(new Found(Position.ZERO, damaged))
+                    : find(scan, isFalling, damaged);
         });
     }
 }

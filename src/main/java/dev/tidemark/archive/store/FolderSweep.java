@@ -2,6 +2,7 @@ package dev.tidemark.archive.store;
 
 import dev.tidemark.archive.Archive;
 import dev.tidemark.archive.ArchiveException;
+import dev.tidemark.archive.Beginning;
 import dev.tidemark.archive.data.Disk;
 import dev.tidemark.archive.format.Blanking;
 import dev.tidemark.archive.format.Excerpt;
@@ -68,6 +69,9 @@ public final class FolderSweep {
     private final List<String> damaged = new ArrayList<>();
     /** The message of the last file that was skipped for lack of disk space; empty if there was none. */
     private String lackOfRoom = "";
+
+    /** True if the horizon lies in a missing file after a long one. */
+    private boolean lacksFile;
 
     // The current file.
     private int cycle = RollFiles.NONE;
@@ -207,7 +211,11 @@ public final class FolderSweep {
      */
     private void checkEnd(FileLease lease, int file) {
         Excerpt last = original(lease, file, lease.count(file) - 1);
-        if (last == null || (!lease.isNewest(file) && folder.rule().isLong(cycle, last.key()))) {
+        if (last == null) {
+            return;
+        }
+        if (!lease.isNewest(file) && folder.rule().isLong(cycle, last.key())) {
+            lacksFile |= owner.count().missing() > 0 && hasHorizonBetween(last.key(), lease.last(file));
             return;
         }
         if (!last.key().equals(lease.last(file))) {
@@ -353,7 +361,20 @@ public final class FolderSweep {
                 }
             }
         });
-        return damaged.isEmpty() ? lackOfRoom : "damaged files aren't rewritten: " + String.join(", ", damaged);
+        if (!damaged.isEmpty()) {
+            return "damaged files aren't rewritten: " + String.join(", ", damaged);
+        }
+        // The file may be put back, and no pruning removes it then, because its later events aren't erased.
+        Beginning gone = Beginning.of(owner.removed());
+        return lacksFile || hasHorizonBetween(gone.recorded(), gone.missing())
+                ? "a missing file can't be rewritten; put it back, or erase its other events too"
+                : lackOfRoom;
+    }
+
+    private boolean hasHorizonBetween(Position after, @Nullable Position before) {
+        return before != null
+                && erasure.through().isAfter(after)
+                && erasure.through().isBefore(before);
     }
 
     /** Removes an unfinished copy, also that of a killed process. */
