@@ -192,13 +192,13 @@ public final class TierOwner {
     }
 
     /**
-     * The tier's list of its content, if this data directory has stored it in its last run, and no server has owned the
+     * The tier's list of its content, if this single server has stored it in its last run, and no server has owned the
      * tier since; otherwise {@link ContentList#NONE}. Call {@link #listNewestClaim} first.
      */
     public ContentList listOfLastRun() throws IOException {
         String last = lastOwner(
                 claims.stream().filter(claim -> !claim.name().equals(name)).toList());
-        ContentList list = last.endsWith("_" + server) ? ContentList.read(store) : ContentList.NONE;
+        ContentList list = !isOfCluster() && last.endsWith("_" + server) ? ContentList.read(store) : ContentList.NONE;
         return list.object().isEmpty() || list.epoch() == epochOf(last) ? list : ContentList.NONE;
     }
 
