@@ -7,9 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.support.Command;
 import dev.tidemark.support.RunningServer;
+import dev.tidemark.support.Waiting;
 import dev.tidemark.support.build.Nightly;
 import dev.tidemark.support.client.Api;
 import dev.tidemark.support.client.GroupAt;
+import dev.tidemark.support.client.PastDays;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +55,20 @@ class ErasedEventsIT {
 
     private List<JsonObject> matches(String stream, String filter) {
         return api.events(Api.stream(stream) + "/events?" + Api.filter(filter));
+    }
+
+    @Test
+    void aTerminalAsksAboutAPrunedEventAndSendsTheRequest() {
+        api.put("pruned", "{\"archive_max_age\":\"300d\"}");
+        String oldest = new PastDays(2).archive(api, "pruned", 120, 0).get(0);
+        api.put("pruned", "{\"archive_max_age\":\"30d\"}");
+        Waiting.await()
+                .until(() -> api.get(Api.stream("pruned") + "/events/" + oldest).status() == 410);
+
+        Run asked = new Run().onTerminal().input("y\n");
+        assertEquals(1, asked.command("erase", "pruned", "--id", oldest, "--url", SERVER.url()));
+        assertTrue(asked.err().contains("Erase 1 event of 'pruned' for good?"), asked.err());
+        assertTrue(asked.err().contains("the request is recorded"), asked.err());
     }
 
     @Test
