@@ -136,6 +136,9 @@ public final class OfflineRestore {
             RestoredLastRun.write(data, LastRunFile.read(backup));
             if (options.acceptsLoss && restore.lacksList()) {
                 notes.accept("--accept-loss has no effect, because any stream may lack its end");
+            } else if (options.acceptsLoss && restore.lacksQueueEntries()) {
+                notes.accept(
+                        "--accept-loss has no effect, because the shared queue is damaged, and may have held the end of any stream");
             } else if (options.acceptsLoss) {
                 // The last run may have missed events that were appended before it.
                 Set<Generation> unfinished = UnfinishedRunFile.read(backup)
@@ -156,9 +159,6 @@ public final class OfflineRestore {
 
     /** Accepts only the loss since the backup, not damage inside it. Returns the result in words. */
     private static String acceptLoss(DataDirectory data, Set<StreamId> withoutEnd) throws IOException {
-        if (withoutEnd.stream().anyMatch(stream -> stream.name().isShared())) {
-            return "--accept-loss has no effect, because the end of the shared queue is damaged";
-        }
         new AcceptedLoss(withoutEnd.stream().map(StreamId::generation).collect(Collectors.toSet())).write(data);
         NameList damaged = new NameList();
         withoutEnd.stream().map(StreamId::name).sorted().forEach(name -> damaged.add(name.toString()));

@@ -137,6 +137,9 @@ public final class Restore {
     /** Messages about the shared queue, if it lacks whole segments or its end. */
     private volatile List<String> missingInQueue = List.of();
 
+    /** True if any entry of the shared queue couldn't be restored. */
+    private volatile boolean isQueueDamaged;
+
     /** The archives that {@link #open} has opened; null before that. */
     private @Nullable Archive opened;
     /** The data directory whose archives get long files, which hold several days; null for one file a day. */
@@ -449,6 +452,14 @@ public final class Restore {
         return Set.copyOf(withoutEnd);
     }
 
+    /** True if the store lacks a part of its shared queue, or all of it. That part may hold any stream's newest events. */
+    public boolean lacksQueueEntries() {
+        return isQueueDamaged
+                || contents.unusable().stream()
+                        .anyMatch(unusable ->
+                                StreamObjects.isOfQueue(unusable.folder().folder()));
+    }
+
     /** A message for each member of a spread stream that {@link #run(Path)} has left out. */
     public List<String> leftOut() {
         return List.copyOf(leftOut);
@@ -572,6 +583,12 @@ public final class Restore {
             withoutEnd.add(restored.stream());
         } else if (restored.damage().isEmpty()) {
             ends.put(restored.stream(), archives.stream(stream.record()).count());
+        }
+        if (restored.stream().name().isShared()) {
+            isQueueDamaged = withoutEnd.contains(restored.stream())
+                    || restored.lost() != 0
+                    || !restored.damage().isEmpty()
+                    || !stream.segments().holes().isEmpty();
         }
         if (restored.stream().name().isShared()
                 && (withoutEnd.contains(restored.stream())

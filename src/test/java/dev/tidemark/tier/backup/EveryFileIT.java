@@ -54,7 +54,7 @@ class EveryFileIT {
         /** True if the path holds events or records of a stream, or of its groups. */
         boolean concerns(String stream) {
             String name = path.getNameCount() > 2 ? path.getName(2).toString() : "";
-            boolean isOfOne = name.matches("long|moved|gone|jobs|young|tiny|.1fgroups.2fjobs");
+            boolean isOfOne = name.matches("long|moved|gone|jobs|young|tiny|mixed|.1fgroups.2fjobs");
             return !isOfOne || name.endsWith(stream.equals("mail") ? "jobs" : stream);
         }
 

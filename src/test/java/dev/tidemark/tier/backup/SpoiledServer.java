@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * @param position the last job that the group has passed
  */
 record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events, Set<String> erased, String position) {
-    private static final List<String> STREAMS = List.of("long", "moved", "jobs", "young", "tiny");
+    private static final List<String> STREAMS = List.of("long", "moved", "jobs", "young", "tiny", "mixed");
 
     /** Polls after which a stream whose files haven't moved gets another day's events. */
     private static final int POLLS_A_DAY = 400;
@@ -76,6 +76,7 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             List<String> ids = new ArrayList<>(days.archive(api, "long", 110, 50));
             List<String> jobs = days.archive(api, "jobs", 130, 120);
             List<String> young = new PastDays(3).archive(api, "young", 141, 140);
+            days.archive(api, "mixed", 5, 1);
             assertEquals(201, api.append("gone", List.of("1")).status());
             assertEquals(
                     201,
@@ -99,6 +100,7 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
                 return !CopyScene.files(scene.data().resolve("archive/moved"), "/pruned")
                         .isEmpty();
             });
+            endInTheQueue(api, "mixed");
             assertEquals(201, api.append("tiny", List.of("\"tiny\"")).status());
             assertEquals(204, api.delete("gone").status());
             Map<String, String> before = new HashMap<>(Read.of(server, "long").events());
@@ -115,6 +117,14 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             assertTrue(PastDays.rollFiles(scene.data(), "long").size() > 1);
             assertFalse(Files.exists(scene.data().resolve("archive/tiny")));
             return new SpoiledServer(scene, events, erased, jobs.get(39));
+        }
+    }
+
+    /** Gives a stream with a folder some small folds, of which the last ones go to the shared queue. */
+    static void endInTheQueue(Api api, String stream) {
+        for (int i = 0; i < 5; i++) {
+            assertEquals(201, api.append(stream, List.of("\"late " + i + "\"")).status());
+            assertEquals(200, api.fold(stream).status());
         }
     }
 
