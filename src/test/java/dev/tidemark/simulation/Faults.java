@@ -40,6 +40,7 @@ final class Faults {
     private long redisTroubledUntilMs;
     private long tierBackMs = Long.MIN_VALUE;
     private long silentUntilMs;
+    private long partitionedUntilMs;
     private long lastEndMs;
     private long tierFailsSinceMs;
     private long uploadsResumeMs;
@@ -135,6 +136,8 @@ final class Faults {
         if (fault <= 2) {
             // The others may already have decided to take its shards.
             silentUntilMs = Math.max(silentUntilMs, world.time.elapsedMs() + ms + 2_000);
+        } else if (fault == 3) {
+            partitionedUntilMs = Math.max(partitionedUntilMs, world.time.elapsedMs() + ms + 2_000);
         }
         switch (fault) {
             case 0, 1 -> during("a node is paused", ms, machine::pause, machine::wake);
@@ -204,6 +207,11 @@ final class Faults {
     /** cluster.md: a take-over from a silent node waits for object storage. */
     boolean hasSilentNode() {
         return world.time.elapsedMs() <= silentUntilMs;
+    }
+
+    /** True if a node may be unable to reach a shard's owner. */
+    boolean hasPartition() {
+        return world.time.elapsedMs() <= partitionedUntilMs;
     }
 
     /** An owner that has waited for the tier gets its lease back with its next beat. */

@@ -160,7 +160,6 @@ final class History {
                 event.number,
                 event.id,
                 at);
-        world.check(at.isAfter(settled) || event.mayBeLost, "%s gets %s below its final position %s", id, at, settled);
         world.check(finish == null || at.isBefore(finish) || mayHaveGap, "%s has %s after its finish", id, at);
         world.check(
                 at.isAfter(event.above) || mayBeGone || mayHaveGap,
@@ -170,6 +169,12 @@ final class History {
                 event.above);
         event.id = at;
         event.knownMs = world.time.elapsedMs();
+        world.check(
+                at.isAfter(settled) || event.mayBeLost || silentLosses.isOfRival(this, event),
+                "%s gets %s below its final position %s",
+                id,
+                at,
+                settled);
         events.put(at, event);
     }
 

@@ -2,6 +2,8 @@ package dev.tidemark.simulation;
 
 import static dev.tidemark.event.settings.FileBounds.DAY_MS;
 
+import dev.tidemark.archive.format.DiskUse;
+import dev.tidemark.archive.format.RollFileHeader;
 import dev.tidemark.event.id.Cursor;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Gap;
@@ -40,8 +42,8 @@ final class LimitedClient {
     private static final int EVENT_BYTES = 4 << 10;
 
     // The most that a day's file, and the folder with one more file, add to the payloads.
-    private static final int DAY_OVERHEAD = 12 << 10;
-    private static final int STREAM_OVERHEAD = 32 << 10;
+    private static final long DAY_OVERHEAD = DiskUse.ofFiles(RollFileHeader.FIRST_EXCERPT_AT + 512L, 1);
+    private static final long STREAM_OVERHEAD = DiskUse.ofFolder(RollFileHeader.FIRST_EXCERPT_AT + 512L, 1);
 
     private final World world;
     private final Site site;

@@ -334,6 +334,7 @@ final class ShardSimulation implements BackupTraffic.Others {
         if (site.isInterim()
                 && faults.isRedisWell()
                 && !faults.hasSilentNode()
+                && !faults.hasPartition()
                 && !faults.isTierJustBack()
                 && !model.hasLostData()) {
             streams().stream()

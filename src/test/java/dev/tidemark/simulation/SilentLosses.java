@@ -43,9 +43,12 @@ final class SilentLosses {
 
     /** True if two owners may have given the same ordinals in a stream, which its audit then reports as mismatches. */
     boolean mayHaveRivals(History stream) {
-        return ofRivals.stream()
-                .anyMatch(allowance ->
-                        stream.events.values().stream().anyMatch(event -> allowance.covers.test(stream, event)));
+        return stream.events.values().stream().anyMatch(event -> isOfRival(stream, event));
+    }
+
+    /** True if an event's owner may not have known of another owner, and so of the ids that followers have got from that. */
+    boolean isOfRival(History stream, History.Sent event) {
+        return ofRivals.stream().anyMatch(allowance -> allowance.covers.test(stream, event));
     }
 
     /** guarantees.md: a single server has lost power just now, and its next start finds a recent copy of Redis. Archived events stay. */
