@@ -84,6 +84,8 @@ final class BuildsRun {
                 Tidemark again = Tidemark.start(options.build(options.old()));
                 Tidemark renewed = Tidemark.start(options.build(options.jar()))) {
             Map<Build, Tidemark> servers = Map.of(Build.OLD, old, Build.NEW, renewed, Build.OLD_AGAIN, again);
+            costs.append("- Flags of the older build: `" + old.flags() + "`\n");
+            costs.append("- Flags of the new build: `" + renewed.flags() + "`\n");
             for (Tidemark server : servers.values()) {
                 fill(server);
             }

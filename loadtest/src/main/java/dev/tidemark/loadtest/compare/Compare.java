@@ -59,11 +59,8 @@ public final class Compare {
                     && List.of("--old", "--jar", "--samples", "--build", "--java-home")
                             .contains(arguments[i - 1]);
             String word = file ? String.valueOf(Path.of(arguments[i]).getFileName()) : arguments[i];
-            if (file
-                    && (List.of(arguments).contains("--crowd")
-                            || List.of(arguments).contains("--singles"))
-                    && word.endsWith(".jar")) {
-                word = arguments[i - 1].substring(2) + "/target/" + word; // that run needs the jar's checkout
+            if (file && word.endsWith(".jar") && arguments[i].endsWith("target/tidemark.jar")) {
+                word = arguments[i - 1].substring(2) + "/target/" + word; // the jar's checkout has its launcher
             }
             command.append(' ').append(word.matches("[\\w.,:=+/-]+") ? word : "'" + word.replace("'", "'\\''") + "'");
         }
@@ -74,7 +71,7 @@ public final class Compare {
         String machine = Machine.description(options.data());
         System.out.println(machine);
         String head = machine + ", appendfsync " + options.fsyncs().get(0) + ". " + options.aboutPayloads()
-                + "\n\n```\n" + command + "\n```\n";
+                + options.aboutFlags() + "\n\n```\n" + command + "\n```\n";
         switch (options.part()) {
             case "streams" -> {
                 StreamsRun run = new StreamsRun(options);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * What to compare, from the command line.
@@ -30,8 +31,9 @@ import java.util.stream.IntStream;
  * @param jar Tidemark
  * @param old the build that Tidemark is measured against in turns, or {@code jar} itself
  * @param data directory in which the systems' directories are made
- * @param jvm arguments for Tidemark's JVM
- * @param oldJvm arguments for the JVM of the older build
+ * @param javaHome the servers' Java
+ * @param jvm arguments for Tidemark's JVM, besides those of its launcher
+ * @param oldJvm arguments for the JVM of the older build in place of its launcher's; empty to use the launcher
  * @param serverArguments more arguments for Tidemark itself
  * @param build directory in which Kafka's class path and the Durable Streams server lie
  * @param results where the full reports are written, if all of it was measured or {@code --write} was given
@@ -59,6 +61,7 @@ record CompareOptions(
         Path jar,
         Path old,
         Path data,
+        Path javaHome,
         List<String> jvm,
         List<String> oldJvm,
         List<String> serverArguments,
@@ -130,7 +133,7 @@ record CompareOptions(
         defaults.put("old", "");
         defaults.put("data", System.getProperty("java.io.tmpdir"));
         defaults.put("jvm", "");
-        defaults.put("old-jvm", "-XX:InitialRAMPercentage=6");
+        defaults.put("old-jvm", "");
         defaults.put("server", "");
         defaults.put("build", "loadtest/target");
         defaults.put("results", ResultsFile.REPORTS.toString());
@@ -175,8 +178,9 @@ record CompareOptions(
               --data DIR             where the systems' directories are made; not on a tmpfs, where fsync is free
               --jar FILE             Tidemark; default target/tidemark.jar
               --old FILE             an older build: a peer for appends, with a control, and in --archive, --fresh and --builds
-              --jvm "ARGUMENTS"      for Tidemark's JVM, after those that bin/tidemark gives it
-              --old-jvm "ARGUMENTS"  those that the bin/tidemark of the older build gives; default -XX:InitialRAMPercentage=6
+              --jvm "ARGUMENTS"      for Tidemark's JVM, besides those of its bin/tidemark. A bare jar gets this checkout's launcher
+              --old-jvm "ARGUMENTS"  start the older build as java -jar with these, instead of by its bin/tidemark
+              --java-home DIR        the Java of the launchers
               --server "ARGUMENTS"   for Tidemark itself, such as --config FILE
               --build DIR            what loadtest/compare has put together for Kafka and Durable Streams; default loadtest/target
               --write                write the report to loadtest/target/reports.md, and its section, if any, to loadtest/RESULTS.md;
@@ -184,17 +188,16 @@ record CompareOptions(
               --results FILE         write the report to this file instead, and no section
 
             Other runs, each of which writes its own part with --write:
-              --crowd                live pages in quiet rooms, beside Nchan and --old, each build from its own bin/tidemark
-                                     --rounds is 1, --warm-up 50, --seconds 30. --quick has 100 rooms at 100 events/s
-                --peers LIST         of tidemark,old,nchan,control; default: all but control
+              --crowd                live pages in quiet rooms, beside Nchan, a bare server and --old
+                                     --rounds is 1, --warm-up 60, --seconds 120. --quick has 100 rooms at 100 events/s
+                --peers LIST         of tidemark,old,nchan,bare,control; default: all but control
                 --phases LIST        of idle,load,hold,term,kill, in the order given; default: all but hold
                 --rooms 5000         each has two pages
                 --rate 1000          events a second, of all rooms together
                 --idle 60            seconds that idle pages are measured
                 --hold 600           hold goes on until the load has run for so many seconds
                 --after 10           seconds of load after a restart
-                --java-home DIR      the servers' Java; --jvm reaches it through JDK_JAVA_OPTIONS
-              --singles              small appends beside Redis, a bare server and --old, each build from its own bin/tidemark
+              --singles              small appends beside Redis, a bare server and --old
                                      --rounds is 2, --seconds 2, --warm-up 5, --events 500000
                 --peers LIST         of tidemark,old,control,redis,bare
                 --rows LIST          of one,many,lone,batches,reads, in the order given
@@ -298,8 +301,8 @@ record CompareOptions(
         }
         boolean crowd = List.of(arguments).contains("--crowd");
         if (crowd) {
-            values.putAll(Map.of("rounds", "1", "warm-up", "50", "seconds", "30", "payloads", "quakes"));
-            values.put("peers", "tidemark,old,nchan");
+            values.putAll(Map.of("rounds", "1", "warm-up", "60", "seconds", "120", "payloads", "quakes"));
+            values.put("peers", "tidemark,old,nchan,bare");
         }
         boolean aged = List.of(arguments).contains("--aged");
         if (aged) {
@@ -381,8 +384,9 @@ record CompareOptions(
                 jar,
                 old.isEmpty() ? jar : existing(old),
                 Path.of(value(values, "data")).toAbsolutePath(),
-                arguments(System.getProperty("launcherFlags", "") + " " + value(values, "jvm")),
-                arguments(value(values, "old-jvm") + " " + value(values, "jvm")),
+                Path.of(value(values, "java-home")).toAbsolutePath(),
+                arguments(value(values, "jvm")),
+                arguments(value(values, "old-jvm")),
                 arguments(value(values, "server")),
                 build,
                 Path.of(value(values, "results")),
@@ -413,9 +417,7 @@ record CompareOptions(
                         atLeastOne(values, "rate"),
                         atLeastOne(values, "idle"),
                         atLeastOne(values, "hold"),
-                        atLeastOne(values, "after"),
-                        Path.of(value(values, "java-home")).toAbsolutePath(),
-                        arguments(value(values, "jvm"))),
+                        atLeastOne(values, "after")),
                 atLeastOne(values, "sustained"),
                 atLeastOne(values, "events"),
                 write);
@@ -470,21 +472,25 @@ record CompareOptions(
         return server(fsyncs.get(0), Map.of());
     }
 
-    /** The launcher of a build, with its classes prepared. */
-    Launcher preparedLauncher(Path build) throws IOException, InterruptedException {
-        Launcher launcher = Launcher.of(
-                new Tidemark.Start(build, data, crowd.jvm(), serverArguments, server().environment()),
-                crowd.javaHome());
-        System.out.println(launcher.script() + " --prepare");
-        launcher.prepare();
-        return launcher;
-    }
-
     /** How one build is started beside another one. */
     Tidemark.Start build(Path build) {
-        Tidemark.Start start = server();
-        return new Tidemark.Start(
-                build, start.parent(), build.equals(jar) ? jvm : oldJvm, start.arguments(), start.environment());
+        Tidemark.Start start = new Tidemark.Start(build, data, javaHome, jvm, serverArguments, server().environment());
+        return build.equals(jar) || oldJvm.isEmpty()
+                ? start
+                : start.withoutLauncher(oldJvm).withJvm(jvm.toArray(String[]::new));
+    }
+
+    /** A sentence for each build that doesn't run from its own launcher. */
+    String aboutFlags() {
+        return Stream.of(jar, old)
+                .distinct()
+                .map(build -> build(build).javaHome() == null
+                        ? " The older build runs with `"
+                                + String.join(" ", build(build).jvmArguments()) + "` alone."
+                        : Launcher.comesWith(build)
+                                ? ""
+                                : " " + build.getFileName() + " runs with the flags of this checkout's launcher.")
+                .collect(Collectors.joining());
     }
 
     /** How a server is started that gives each stream a folder: the older build with its defaults, if there is one. */
@@ -496,7 +502,7 @@ record CompareOptions(
     Tidemark.Start server(String fsync, Map<String, String> environment) {
         Map<String, String> all = new LinkedHashMap<>(environment);
         all.put("TIDEMARK_REDIS_FSYNC", fsync);
-        return new Tidemark.Start(jar, data, jvm, serverArguments, all);
+        return new Tidemark.Start(jar, data, javaHome, jvm, serverArguments, all);
     }
 
     /** A p99 depends on rare stalls, so the latency of appends is measured for longer than a rate. */

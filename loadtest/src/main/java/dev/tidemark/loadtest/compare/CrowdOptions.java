@@ -1,6 +1,5 @@
 package dev.tidemark.loadtest.compare;
 
-import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -10,17 +9,8 @@ import java.util.List;
  * @param rate events a second, of all rooms together
  * @param holdSeconds how long the load has run when the phase {@code hold} ends
  * @param afterSeconds length of the load after a restart
- * @param jvm flags for the servers' JVMs, besides those of their launchers
  */
-record CrowdOptions(
-        List<String> phases,
-        int rooms,
-        int rate,
-        int idleSeconds,
-        int holdSeconds,
-        int afterSeconds,
-        Path javaHome,
-        List<String> jvm) {
+record CrowdOptions(List<String> phases, int rooms, int rate, int idleSeconds, int holdSeconds, int afterSeconds) {
     static final List<String> PHASES = List.of("idle", "load", "hold", "term", "kill");
-    static final List<String> PEERS = List.of("tidemark", "old", "nchan", "control");
+    static final List<String> PEERS = List.of("tidemark", "old", "nchan", "bare", "control");
 }

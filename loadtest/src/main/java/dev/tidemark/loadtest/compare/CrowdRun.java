@@ -3,10 +3,11 @@ package dev.tidemark.loadtest.compare;
 import dev.tidemark.loadtest.driver.Pages;
 import dev.tidemark.loadtest.driver.RoomAppends;
 import dev.tidemark.loadtest.driver.RoomProtocol;
-import dev.tidemark.loadtest.system.Launcher;
+import dev.tidemark.loadtest.system.BareServer;
 import dev.tidemark.loadtest.system.NchanServer;
 import dev.tidemark.loadtest.system.RedisServer;
 import dev.tidemark.loadtest.system.RoomServer;
+import dev.tidemark.loadtest.system.TidemarkRooms;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,13 +64,13 @@ final class CrowdRun {
     }
 
     private String javaVersion() throws IOException {
-        Path release = crowd.javaHome().resolve("release");
+        Path release = options.javaHome().resolve("release");
         return new Report(Files.exists(release) ? Files.readString(release) : "")
                 .match("JAVA_VERSION=\"(.*)\"")
                 .orElse("of an unknown version");
     }
 
-    private List<Peer> peers() throws IOException, InterruptedException {
+    private List<Peer> peers() {
         List<Peer> peers = new ArrayList<>();
         for (String word : options.peers()) {
             String missing = switch (word) {
@@ -88,29 +89,28 @@ final class CrowdRun {
         return peers;
     }
 
-    private Peer peer(String word) throws IOException, InterruptedException {
+    private Peer peer(String word) {
         return switch (word) {
             case "nchan" ->
                 new Peer(
                         word,
                         "Nchan",
                         RoomProtocol.NCHAN,
-                        () -> new NchanServer(
-                                RedisServer.start(
-                                        options.jar(),
-                                        options.data(),
-                                        options.fsyncs().get(0)),
-                                options.data(),
-                                Pages.PER_ROOM * crowd.rooms()));
+                        () -> new NchanServer(redis(), options.data(), Pages.PER_ROOM * crowd.rooms()));
+            case "bare" ->
+                new Peer(word, "bare server", RoomProtocol.BARE, () -> new BareServer(options.server(), redis()));
             case "old" -> build(word, Side.OLDER.title(), options.old());
             case "control" -> build(word, "Tidemark again (control)", options.jar());
             default -> build(word, Side.TIDEMARK.title(), options.jar());
         };
     }
 
-    private Peer build(String word, String title, Path jar) throws IOException, InterruptedException {
-        Launcher launcher = options.preparedLauncher(jar);
-        return new Peer(word, title, RoomProtocol.TIDEMARK, launcher::launch);
+    private RedisServer redis() throws IOException, InterruptedException {
+        return RedisServer.start(options.jar(), options.data(), options.fsyncs().get(0));
+    }
+
+    private Peer build(String word, String title, Path jar) {
+        return new Peer(word, title, RoomProtocol.TIDEMARK, () -> new TidemarkRooms(options.build(jar)));
     }
 
     private void turn(Peer peer, int round) throws InterruptedException {

@@ -115,7 +115,10 @@ final class CrowdTurn {
         }
         memory();
         figures.put("allocated, KB an event", (allocatedBytes() - allocatedBefore) / 1e3 / events);
-        pauses(delays, plot);
+        pauses(delays, seconds, plot);
+        if (server.jvm().isPresent() && !(phase.equals("load") && crowd.phases().contains("hold"))) {
+            figures.put("live heap, MB", Jvm.liveBytes(server.pid()) / 1e6);
+        }
     }
 
     private double allocatedBytes() throws IOException, InterruptedException {
@@ -123,15 +126,17 @@ final class CrowdTurn {
         return jvm.isPresent() ? jvm.get().allocatedBytes() : Double.NaN;
     }
 
-    private void pauses(Delays delays, Path plot) throws IOException {
+    private void pauses(Delays delays, int seconds, Path plot) throws IOException {
         List<Jvm.Pause> pauses = List.of();
         Optional<Jvm> jvm = server.jvm();
         if (jvm.isPresent()) {
             pauses = jvm.get().pauses().stream().filter(delays::overlaps).toList();
             figures.put("GC pauses", (double) pauses.size());
-            figures.put(
-                    "all GC pauses, ms",
-                    pauses.stream().mapToDouble(Jvm.Pause::ms).sum());
+            figures.put("requested collections", (double)
+                    pauses.stream().filter(Jvm.Pause::isRequested).count());
+            double allMs = pauses.stream().mapToDouble(Jvm.Pause::ms).sum();
+            figures.put("all GC pauses, ms", allMs);
+            figures.put("time in GC pauses, %", 100 * allMs / (1e3 * seconds));
             figures.put(
                     "longest GC pause, ms",
                     pauses.stream().mapToDouble(Jvm.Pause::ms).max().orElse(0));
@@ -166,7 +171,7 @@ final class CrowdTurn {
         loadedSeconds = 0;
         Delays delays = load(crowd.afterSeconds());
         figures.put("p99 afterwards, ms", delays.ms(99));
-        pauses(delays, plot);
+        pauses(delays, crowd.afterSeconds(), plot);
     }
 
     private double timed(String title, Pages.Work step) throws IOException, InterruptedException {

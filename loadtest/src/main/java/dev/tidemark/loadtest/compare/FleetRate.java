@@ -98,17 +98,18 @@ final class FleetRate {
                 "" + all.stream().mapToLong(result -> result.period.refusals()).sum()));
         return String.format(
                 Locale.ROOT,
-                "%,d single appends a second for %d s, after %d s of warm-up, with default settings. Memory is that at the end.\n\n%s",
+                "%,d single appends a second for %d s, after %d s of warm-up, with default settings, from %s. Memory is that at the end.\n\n%s",
                 PER_SECOND,
                 options.times().seconds(),
                 options.jitSeconds(),
+                withLauncher ? "the launcher" : "`java -jar` without its launcher's flags",
                 table);
     }
 
     private Result turn(Setup setup) throws IOException, InterruptedException {
         Tidemark.Start start = options.build(setup.jar);
         if (!withLauncher) {
-            start = new Tidemark.Start(start.jar(), start.parent(), List.of(), start.arguments(), start.environment());
+            start = start.withoutLauncher(List.of());
         }
         try (Tidemark server = Tidemark.start(start.withJvm(FleetLoad.STEADY_COMPILERS))) {
             new StreamTurns(options).make(server, setup.streams);

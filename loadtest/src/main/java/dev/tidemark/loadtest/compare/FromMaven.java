@@ -47,7 +47,7 @@ public final class FromMaven {
     /** Asks a server for its {@code appendfsync}, because {@code -DserverArgs} may set that and Redis must get the same. */
     private static String configuredFsync(Path jar, Path data, List<String> arguments)
             throws IOException, InterruptedException {
-        try (Tidemark server = Tidemark.start(new Tidemark.Start(jar, data, List.of(), arguments, Map.of()))) {
+        try (Tidemark server = Tidemark.start(new Tidemark.Start(jar, data, null, List.of(), arguments, Map.of()))) {
             return RedisServer.setting(server.redis(), "appendfsync");
         }
     }

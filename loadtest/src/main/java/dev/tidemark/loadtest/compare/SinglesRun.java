@@ -80,8 +80,7 @@ final class SinglesRun {
     }
 
     private Peer build(String word) throws IOException, InterruptedException {
-        Tidemark server = options.preparedLauncher(word.equals("old") ? options.old() : options.jar())
-                .serve();
+        Tidemark server = Tidemark.start(options.build(word.equals("old") ? options.old() : options.jar()));
         stops.push(server::close);
         builds.put(word, server);
         return (load, seconds) ->
@@ -101,10 +100,9 @@ final class SinglesRun {
         if (word.equals("redis")) {
             return (load, seconds) -> measure(load, seconds, redis.port(), redis.pid(), redis.pid(), empty);
         }
-        BareServer bare = BareServer.start(options.server(), redis);
-        stops.push(bare.process()::close);
-        return (load, seconds) ->
-                measure(load, seconds, bare.port(), bare.process().pid(), redis.pid(), empty);
+        BareServer bare = new BareServer(options.server(), redis);
+        stops.push(bare::close);
+        return (load, seconds) -> measure(load, seconds, bare.port(), bare.pid(), redis.pid(), empty);
     }
 
     /**

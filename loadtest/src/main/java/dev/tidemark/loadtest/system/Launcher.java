@@ -3,110 +3,82 @@ package dev.tidemark.loadtest.system;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Set;
 
-/** The {@code bin/tidemark} of a build, with the Java that it is given. */
-public record Launcher(Path script, Path javaHome, Tidemark.Start start) {
-    private static final String GC_LOG = "gc.log";
+/** Starts a build as users do, by its {@code bin/tidemark}. A jar outside a checkout or package gets this checkout's. Any thread. */
+public final class Launcher {
+    private static final Map<Path, Path> SCRIPTS = new HashMap<>();
 
-    /** @throws IllegalArgumentException if the jar is neither that of a checkout nor that of a package */
-    public static Launcher of(Tidemark.Start start, Path javaHome) {
-        Path jar = start.jar();
-        boolean packaged = jar.endsWith("share/tidemark/tidemark.jar");
-        Path script = jar.resolveSibling(packaged ? "../../bin/tidemark" : "../bin/tidemark")
-                .normalize();
-        if (!(packaged || jar.endsWith("target/tidemark.jar")) || !Files.isExecutable(script)) {
-            throw new IllegalArgumentException(
-                    jar + " has no launcher; name the target/tidemark.jar of a checkout, or the jar of a package");
+    /** The commands that have prepared their classes. */
+    private static final Set<List<String>> PREPARED = new HashSet<>();
+
+    private Launcher() {}
+
+    /** The command up to Tidemark's own arguments. Prepares the build's classes, which a server would do during its first load. */
+    static synchronized List<String> command(Tidemark.Start start) throws IOException, InterruptedException {
+        Path javaHome = start.javaHome();
+        if (javaHome == null) {
+            List<String> command = new ArrayList<>(List.of(Tidemark.javaExecutable()));
+            command.addAll(start.jvmArguments());
+            command.addAll(List.of("-jar", start.jar().toString()));
+            return command;
         }
-        return new Launcher(script, javaHome, start);
+        Path script = script(start);
+        List<String> prepare = command(script, javaHome, List.of(), "--prepare");
+        if (PREPARED.add(prepare)
+                && script.equals(own(start.jar()))
+                && Files.readString(script).contains("--prepare")) {
+            String unused = Programs.output(prepare);
+        }
+        return command(script, javaHome, start.jvmArguments());
     }
 
-    /** Prepares the classes, which a server would otherwise do during its first load. */
-    public void prepare() throws IOException, InterruptedException {
-        String unused = Programs.output(command("", "--prepare"));
-    }
-
-    private List<String> command(String flag, String... arguments) {
-        String flags = String.join(
-                " ",
-                System.getenv().getOrDefault("JDK_JAVA_OPTIONS", ""),
-                String.join(" ", start.jvmArguments()),
-                flag);
-        List<String> command = new ArrayList<>(
-                List.of("env", "JAVA_HOME=" + javaHome, "JDK_JAVA_OPTIONS=" + flags, script.toString()));
+    static List<String> command(Path script, Path javaHome, List<String> flags, String... arguments) {
+        String all = System.getenv().getOrDefault("JDK_JAVA_OPTIONS", "") + " " + String.join(" ", flags);
+        List<String> command =
+                new ArrayList<>(List.of("env", "JAVA_HOME=" + javaHome, "JDK_JAVA_OPTIONS=" + all, script.toString()));
         command.addAll(List.of(arguments));
         return command;
     }
 
-    /** Starts a server on new data, and waits until it is ready. */
-    public RoomServer launch() throws IOException, InterruptedException {
-        return new Server(ServerProcess.newDirectory(start.parent(), "tidemark"));
+    /** True if the jar is that of a checkout or a package. */
+    public static boolean comesWith(Path jar) {
+        return (jar.endsWith("share/tidemark/tidemark.jar") || jar.endsWith("target/tidemark.jar"))
+                && Files.isExecutable(own(jar));
     }
 
-    /** The same as {@link #launch()}, for a run without restarts. */
-    public Tidemark serve() throws IOException, InterruptedException {
-        return launch(ServerProcess.newDirectory(start.parent(), "tidemark"));
+    private static Path own(Path jar) {
+        return jar.resolveSibling(
+                        jar.endsWith("share/tidemark/tidemark.jar") ? "../../bin/tidemark" : "../bin/tidemark")
+                .normalize();
     }
 
-    private Tidemark launch(Path data) throws IOException, InterruptedException {
-        return Tidemark.start(command(Jvm.logFlag(GC_LOG)), start, data);
+    static synchronized Path script(Tidemark.Start start) throws IOException {
+        Path jar = start.jar();
+        if (comesWith(jar)) {
+            return own(jar);
+        }
+        Path known = SCRIPTS.get(jar);
+        if (known == null) {
+            known = around(jar, Path.of("bin/tidemark"), ServerProcess.newDirectory(start.parent(), "launcher"));
+            SCRIPTS.put(jar, known);
+        }
+        return known;
     }
 
-    private final class Server implements RoomServer {
-        private final Path data;
-        private Tidemark server;
-
-        Server(Path data) throws IOException, InterruptedException {
-            this.data = data;
-            server = launch(data);
-        }
-
-        @Override
-        public int port() {
-            return server.port();
-        }
-
-        @Override
-        public long pid() {
-            return server.pid();
-        }
-
-        @Override
-        public long redisPid() throws IOException {
-            return server.redisPid();
-        }
-
-        @Override
-        public List<Long> pids() throws IOException {
-            return List.of(pid(), redisPid());
-        }
-
-        @Override
-        public Optional<Jvm> jvm() {
-            return Optional.of(new Jvm(pid(), data.resolve(GC_LOG)));
-        }
-
-        @Override
-        public void stop() {
-            server.stop();
-        }
-
-        @Override
-        public void startAgain() throws IOException, InterruptedException {
-            server = launch(data);
-        }
-
-        @Override
-        public String logEnd() throws IOException {
-            return server.logEnd();
-        }
-
-        @Override
-        public void close() {
-            server.close();
-        }
+    /** Lays out a checkout with another jar, and returns its launcher. */
+    static Path around(Path jar, Path script, Path directory) throws IOException {
+        Path unused = Files.createSymbolicLink(
+                Files.createDirectory(directory.resolve("target")).resolve("tidemark.jar"), jar);
+        return Files.copy(
+                script,
+                Files.createDirectory(directory.resolve("bin")).resolve("tidemark"),
+                StandardCopyOption.COPY_ATTRIBUTES);
     }
 }

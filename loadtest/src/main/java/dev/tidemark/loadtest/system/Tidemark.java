@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.SocketFactory;
+import org.jspecify.annotations.Nullable;
 
 /** A server of our own with a Redis of its own, on free ports and a data directory that is removed at the end. Any thread. */
 public final class Tidemark implements AutoCloseable {
@@ -40,24 +42,35 @@ public final class Tidemark implements AutoCloseable {
      *
      * @param jar the server
      * @param parent directory in which its data directory is made
+     * @param javaHome the Java that its {@link Launcher} gets; null for {@code java -jar} with no other flags than the next
      * @param jvmArguments for its JVM, such as {@code -Xmx2g}
      * @param arguments after those that are given anyhow ({@code serve}, port and data directory)
      * @param environment variables, such as {@code TIDEMARK_REDIS_FSYNC}
      */
     public record Start(
-            Path jar, Path parent, List<String> jvmArguments, List<String> arguments, Map<String, String> environment) {
+            Path jar,
+            Path parent,
+            @Nullable Path javaHome,
+            List<String> jvmArguments,
+            List<String> arguments,
+            Map<String, String> environment) {
         /** With more environment variables. */
         public Start with(Map<String, String> more) {
             Map<String, String> all = new HashMap<>(environment);
             all.putAll(more);
-            return new Start(jar, parent, jvmArguments, arguments, all);
+            return new Start(jar, parent, javaHome, jvmArguments, arguments, all);
         }
 
         /** With more arguments for the JVM. */
         public Start withJvm(String... more) {
             List<String> all = new ArrayList<>(jvmArguments);
             all.addAll(List.of(more));
-            return new Start(jar, parent, all, arguments, environment);
+            return new Start(jar, parent, javaHome, all, arguments, environment);
+        }
+
+        /** As {@code java -jar} with these flags alone. */
+        public Start withoutLauncher(List<String> flags) {
+            return new Start(jar, parent, null, flags, arguments, environment);
         }
 
         private SocketFactory sockets() {
@@ -74,17 +87,8 @@ public final class Tidemark implements AutoCloseable {
 
     /** Starts the server on a directory that is removed at the end, whatever is in it already. */
     public static Tidemark start(Start start, Path data) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>();
-        command.add(javaExecutable());
-        command.addAll(start.jvmArguments());
-        command.addAll(List.of("-jar", start.jar().toString()));
-        return start(command, start, data);
-    }
-
-    /** @param program the command up to Tidemark's own arguments */
-    static Tidemark start(List<String> program, Start start, Path data) throws IOException, InterruptedException {
         int port = ServerProcess.freePort();
-        List<String> command = new ArrayList<>(program);
+        List<String> command = new ArrayList<>(Launcher.command(start));
         command.addAll(List.of("serve", "--port", String.valueOf(port), "--data", data.toString()));
         command.addAll(start.arguments());
         SocketFactory sockets = start.sockets();
@@ -183,12 +187,8 @@ public final class Tidemark implements AutoCloseable {
         }
     }
 
-    /** Bytes of the objects that a full collection leaves. Needs the JDK's jcmd. */
     public long heapBytes() throws IOException, InterruptedException {
-        String jcmd = Path.of(javaExecutable()).resolveSibling("jcmd").toString();
-        String histogram =
-                Programs.output(List.of(jcmd, "" + pid(), "GC.class_histogram")).strip();
-        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1));
+        return Jvm.liveBytes(pid());
     }
 
     /** Scrapes {@code /metrics}, and gives the first value of a metric. */
@@ -208,6 +208,20 @@ public final class Tidemark implements AutoCloseable {
         return Programs.output(List.of("find", process.directory().toString(), "-ignore_readdir_race"))
                 .lines()
                 .count();
+    }
+
+    /** The flags that the server's JVM has got. */
+    public String flags() throws IOException {
+        Path process = Path.of("/proc", String.valueOf(pid()));
+        Stream<String> named = Stream.of(
+                        Files.readString(process.resolve("environ")).split("\0"))
+                .filter(variable -> variable.startsWith("JDK_JAVA_OPTIONS="))
+                .flatMap(variable -> Stream.of(variable.split("=", 2)[1].split(" ")));
+        return Stream.concat(
+                        named,
+                        Stream.of(Files.readString(process.resolve("cmdline")).split("\0")))
+                .filter(word -> word.startsWith("-X") && !word.startsWith("-Xlog") && !word.contains("/"))
+                .collect(Collectors.joining(" "));
     }
 
     /** The last lines of the server's log. */

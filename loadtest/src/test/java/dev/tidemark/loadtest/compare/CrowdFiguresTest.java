@@ -35,7 +35,7 @@ class CrowdFiguresTest {
 
     @Test
     void onlyPausesDuringTheLoadCount(@TempDir Path directory) throws IOException {
-        Path log = Files.writeString(directory.resolve("gc.log"), """
+        Files.writeString(directory.resolve("gc.log"), """
                 [4000000000ns] GC(0) Pause Young (Normal) (G1 Evacuation Pause) 40M->9M(740M) 5.000ms
                 [5500000000ns] GC(1) Pause Young (Normal) (G1 Evacuation Pause) 120M->20M(740M) 12.500ms
                 [5600000000ns] GC(2) Concurrent Mark Cycle 30.000ms
@@ -43,7 +43,7 @@ class CrowdFiguresTest {
                 """);
         Delays delays = new Delays(0, 5_000 * MS, MS, 1);
         assertEquals(
-                List.of(new Jvm.Pause(5_500 * MS, 12.5, 100L << 20)),
-                new Jvm(0, log).pauses().stream().filter(delays::overlaps).toList());
+                List.of(new Jvm.Pause(5_500 * MS, 12.5, 100L << 20, false)),
+                new Jvm(0, directory).pauses().stream().filter(delays::overlaps).toList());
     }
 }
