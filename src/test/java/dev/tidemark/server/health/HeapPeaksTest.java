@@ -10,18 +10,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HeapPeaksTest {
     @ParameterizedTest
     @CsvSource({
-        "3000 2000 700 700 700 700, --xx--",
-        "900 1000 800 900 1000 700, ------",
-        "100 140 10 0 0 0, ------",
-        "60 200 60 60 60 60, --xx--",
-        "3000 100 100 3000 100 100, -xx-xx"
+        "3000 2000 700 700 700 700, 100, ---xx-",
+        "3000 2000 700 700 700 700, 300, ------",
+        "120 400 110 120 380 120 120 120, 100, --------",
+        "3000 100 2000 100 2000 100, 100, ------",
+        "100 120 10 0 0 0, 100, ------",
+        "3000 100 100 100 3000 100 100 100, 100, --xx--xx"
     })
-    void twoCollectionsFollowEachPeakAndNoneASteadyLoad(String pausesMs, String expected) {
+    void twoCollectionsFollowEachPeakAndNoneASteadyLoad(String allocatedMiB, long keptMiB, String expected) {
         HeapPeaks peaks = new HeapPeaks();
         assertEquals(
                 expected,
-                Stream.of(pausesMs.split(" "))
-                        .map(period -> peaks.isCollectionDue(Long.parseLong(period)) ? "x" : "-")
+                Stream.of(allocatedMiB.split(" "))
+                        .map(period -> peaks.isCollectionDue(Long.parseLong(period) << 20, 400L << 20, keptMiB << 20)
+                                ? "x"
+                                : "-")
                         .collect(Collectors.joining()));
     }
 }
