@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -31,21 +30,15 @@ import org.slf4j.LoggerFactory;
  * runs on that loop.
  *
  * <p>Stripes have no timers of their own. Instead, the {@link KeeperGroup} calls {@link #tick} every 20 to 250 ms, and
- * that passes the <i>tick</i> on to the stripes, which then seal chunks, retry, and check their timeouts. Only stripes
- * with a deadline get ticks. So a stripe is in one of three states:
- *
- * <ul>
- *   <li>{@link #ticking}: it has work in progress, such as a waiting append, and gets every tick.
- *   <li>{@link #sleeping}: its only deadline is the time at which its chunk must be sealed. It gets no tick until then.
- *   <li>In neither collection: it has no deadline, and gets no ticks until {@link #watch} finds that it has one.
- * </ul>
+ * that passes the <i>tick</i> on to the stripes, which then move their frontiers, retry, and check their timeouts. Only
+ * stripes with a deadline get ticks. The others get none until {@link #watch} finds that they have one.
  */
 public final class Keeper {
     private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
     /** Shortest pause between two ticks, used while clients wait. */
     public static final long TICK_MS = 20;
-    /** Pause between two ticks while no client waits, but a chunk must be sealed in time. */
-    public static final long TICK_MS_SEALING = 100;
+    /** Pause between two ticks while a stripe has a deadline that no client waits for. */
+    public static final long TICK_MS_UNHURRIED = 100;
     /** Longest pause between two ticks, used while no stripe has a deadline. */
     public static final long TICK_MS_MAX = 250;
     /**
@@ -75,15 +68,6 @@ public final class Keeper {
     private final Map<StripeId, StripeOwner> stripes = new HashMap<>();
     /** Stripes that have a deadline, and so need ticks. */
     private final Set<StripeOwner> ticking = new LinkedHashSet<>();
-
-    /**
-     * Stripes that need no tick before a given time. An entry is outdated if its stripe has another {@code
-     * sleepsUntilNs} by now.
-     */
-    private final PriorityQueue<Sleep> sleeping =
-            new PriorityQueue<>((one, other) -> Long.signum(one.untilNs - other.untilNs));
-
-    private record Sleep(StripeOwner stripe, long untilNs) {}
 
     /** Pause until the next tick. */
     private long pauseMs = TICK_MS;
@@ -172,7 +156,7 @@ public final class Keeper {
         if (stripe == null) {
             return Future.succeededFuture();
         }
-        stopTicking(stripe);
+        ticking.remove(stripe);
         stripe.context.forgetAcknowledged();
         return stripe.close();
     }
@@ -190,7 +174,7 @@ public final class Keeper {
         }
         StripeId id = stream.stripe(0);
         stripes.remove(id);
-        stopTicking(stripe);
+        ticking.remove(stripe);
         var unused = stripe.close();
         stream.markClosed();
         // The stripe's last acknowledged entry is stored in the data directory, and shows the next start that the
@@ -213,7 +197,7 @@ public final class Keeper {
         LOG.error("{}", now.what(), failure);
         keeperFailure = now;
         if (stripes.replace(failed.context.stripe, failed, successor)) {
-            stopTicking(failed);
+            ticking.remove(failed);
             watch(successor);
         }
     }
@@ -241,20 +225,12 @@ public final class Keeper {
 
     /** Gives the stripe ticks from now on, if it has a deadline. Call it when a stripe may have got a new deadline. */
     public void watch(StripeOwner stripe) {
-        // tickMs() is the longest pause that the stripe allows, and TICK_MS_MAX means no deadline. A sleeping stripe
-        // (sleepsUntilNs isn't 0) will be ticked in time to seal its chunk, so only a more urgent need ends its sleep.
-        if (stripe.tickMs() < (stripe.sleepsUntilNs == 0 ? TICK_MS_MAX : TICK_MS_SEALING)) {
+        if (stripe.tickMs() < TICK_MS_MAX) {
             tickFor(stripe);
         }
     }
 
-    private void stopTicking(StripeOwner stripe) {
-        stripe.sleepsUntilNs = 0;
-        ticking.remove(stripe);
-    }
-
     private void tickFor(StripeOwner stripe) {
-        stripe.sleepsUntilNs = 0;
         ticking.add(stripe);
         tickWithin(stripe.tickMs());
     }
@@ -289,16 +265,7 @@ public final class Keeper {
             connect().onComplete(decided -> {});
         }
         pauseMs = loop.appender() == null ? TICK_MS : TICK_MS_MAX;
-        long nowNs = loop.clock.monotonicNs();
-        while (!sleeping.isEmpty() && sleeping.element().untilNs - nowNs <= 0) {
-            Sleep over = sleeping.remove();
-            if (over.stripe.sleepsUntilNs == over.untilNs) {
-                over.stripe.sleepsUntilNs = 0;
-                ticking.add(over.stripe);
-            }
-        }
-        List.copyOf(ticking).forEach(stripe -> tick(stripe, nowNs));
-        pauseMs = sleeping.isEmpty() ? pauseMs : Math.min(pauseMs, TICK_MS_SEALING);
+        List.copyOf(ticking).forEach(this::tick);
         loop.memory.tick();
         loop.memory.idleTails.expire(loop.limits.idleMs());
         rounds.tick();
@@ -306,17 +273,11 @@ public final class Keeper {
         loop.ticksWithin(pauseMs);
     }
 
-    private void tick(StripeOwner stripe, long nowNs) {
+    private void tick(StripeOwner stripe) {
         stripe.tick();
         long ms = stripe.tickMs();
         pauseMs = Math.min(pauseMs, ms);
-        long sleepMs = stripe.sleepMs();
-        if (sleepMs > 0) {
-            // Make the value odd, because 0 means that the stripe doesn't sleep.
-            stripe.sleepsUntilNs = (nowNs + sleepMs * 1_000_000 - 1) | 1;
-            sleeping.add(new Sleep(stripe, stripe.sleepsUntilNs));
-        }
-        if (sleepMs > 0 || ms >= TICK_MS_MAX) {
+        if (ms >= TICK_MS_MAX) {
             ticking.remove(stripe);
         }
     }

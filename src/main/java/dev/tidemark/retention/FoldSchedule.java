@@ -85,28 +85,24 @@ final class FoldSchedule {
             return true;
         }
         long oldestMs = memory.oldestSealedMsAfter(watermark);
-        if (oldestMs == Long.MAX_VALUE) {
-            return false;
-        }
-        TrimBounds.Bounds wanted = bounds.of(stream.settings(), clock.wallMs());
-        long gone = memory.lastOrdinal() - wanted.keepEvents();
-        return dueMs(stream, oldestMs) <= clock.wallMs()
-                || gone > status.archivedOrdinal()
-                || stream.foldSoonThrough().isAfter(watermark)
-                || memory.sealedBytesAfter(watermark) >= Math.min(SEALED_BYTES, wanted.keepBytes());
+        return oldestMs < Long.MAX_VALUE
+                && (dueMs(stream, oldestMs) <= clock.wallMs() || isPressing(stream, memory, status));
     }
 
-    /** Time in the id of the oldest sealed event that isn't folded, Unix milliseconds; {@link Long#MAX_VALUE} if there is none. */
-    long oldestSealedMs(StreamSnapshot memory, FoldStatus status) {
-        return memory.isOpen() ? memory.oldestSealedMsAfter(status.watermark()) : Long.MAX_VALUE;
+    /** True if the unfolded events are to be folded as soon as some of them are sealed. */
+    private boolean isPressing(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
+        TrimBounds.Bounds wanted = bounds.of(stream.settings(), clock.wallMs());
+        return memory.lastOrdinal() - wanted.keepEvents() > status.archivedOrdinal()
+                || stream.foldSoonThrough().isAfter(status.watermark())
+                || memory.slabBytesAfter(status.watermark()) >= Math.min(SEALED_BYTES, wanted.keepBytes());
     }
 
     /** Time of the next check of a stream that has nothing due now, if nothing changes until then. Unix milliseconds, or {@link Long#MAX_VALUE}. */
-    long nextCheckMs(LiveStream stream, FoldStatus status) {
-        long next = Long.MAX_VALUE;
-        for (int i = 0; i < stream.stripes(); i++) {
-            long oldestMs = stream.snapshot(i).oldestSealedMsAfter(status.watermark());
-            next = Math.min(next, dueMs(stream, oldestMs));
+    long nextCheckMs(LiveStream stream, StreamSnapshot memory, FoldStatus status) {
+        long next = dueMs(stream, memory.oldestMsAfter(status.watermark()));
+        long sealsInMs = memory.sealsInMs();
+        if (sealsInMs < Long.MAX_VALUE && (next <= clock.wallMs() || isPressing(stream, memory, status))) {
+            next = clock.wallMs() + sealsInMs;
         }
         long ageMs = stream.settings().liveMaxAgeMs();
         boolean trimmedByAge =

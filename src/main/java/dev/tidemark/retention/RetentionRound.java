@@ -205,7 +205,7 @@ final class RetentionRound {
                 checkIn(watch, ended.succeeded() ? nextMs : BACKOFF_CHECK_MS);
             });
         } else if (open) {
-            long nextMs = schedule.nextCheckMs(stream, status);
+            long nextMs = schedule.nextCheckMs(stream, memory, status);
             long inMs = Math.min(leftMs, nextMs == Long.MAX_VALUE ? nextMs : nextMs - clock.wallMs());
             if (inMs < Long.MAX_VALUE) {
                 checkWithin(watch, Math.max(1, Math.min(CHECK_MS_MAX, inMs)));
@@ -231,14 +231,17 @@ final class RetentionRound {
     }
 
     /**
-     * Monotonic milliseconds until the stream's oldest sealed event must be folded, whatever the wall clock says; {@link Long#MAX_VALUE} if
+     * Monotonic milliseconds until the stream's oldest final event must be folded, whatever the wall clock says; {@link Long#MAX_VALUE} if
      * there is none.
      */
     private long leftMs(Watch watch, StreamSnapshot memory, FoldStatus status) {
-        see(watch, schedule.oldestSealedMs(memory, status));
-        return watch.oldestMs == Long.MAX_VALUE
-                ? Long.MAX_VALUE
-                : schedule.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
+        see(watch, memory.oldestMsAfter(status.watermark()));
+        if (watch.oldestMs == Long.MAX_VALUE) {
+            return Long.MAX_VALUE;
+        }
+        long leftMs = schedule.lagMsMax(watch.stream, waiting) - (clock.monotonicNs() - watch.seenNs) / 1_000_000;
+        long sealsInMs = memory.sealsInMs();
+        return leftMs > 0 || memory.oldestSealedMsAfter(status.watermark()) < Long.MAX_VALUE ? leftMs : sealsInMs;
     }
 
     private void see(Watch watch, long oldestMs) {

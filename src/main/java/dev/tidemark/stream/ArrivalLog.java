@@ -34,7 +34,7 @@ public final class ArrivalLog {
     public ArrivalLog(StripeId stripe, Position start) {
         droppedMax = start;
         last = start;
-        chunks = new ChunkLog(stripe, SliceMerge.Order.ARRIVAL, start, 0);
+        chunks = new ChunkLog(stripe, SliceMerge.Order.ARRIVAL, start, 0, SealClock.NEVER);
     }
 
     /** Adds an acknowledged event as the newest arrival. */

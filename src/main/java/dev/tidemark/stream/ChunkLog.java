@@ -14,12 +14,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A growing sequence of chunks: the sealed ones, followed by the active one. Chunks are released from the front. Owned by the stripe's keeper; other threads
+ * A growing sequence of chunks: the closed ones, followed by the active one. Chunks are released from the front. Owned by the stripe's keeper; other threads
  * get a {@link ChunkView}.
+ *
+ * <p>The events of closed chunks are sealed, and so are those of the active chunk up to a <i>mark</i>. The rest counts as sealed once the
+ * {@link SealClock} says so. A busy stream's chunk is closed when it is sealed. A slow stream's takes further events until it is full,
+ * because a chunk for each event would take more heap than the events.
  */
 public final class ChunkLog {
+    /** Number of events in a slow stream's chunk. */
+    public static final int SLOW_EVENTS = 4;
+
+    private static final int SLOW_BYTES_MAX = 8 << 10;
     private static final int CAPACITY_MIN = 4;
 
+    private final SealClock clock;
     private final Generation generation;
     private final int stripe;
     private final SliceMerge.Order order;
@@ -27,13 +36,19 @@ public final class ChunkLog {
     private final ChunkBuilder empty;
 
     private ChunkBuilder active;
-    /** The sealed chunks, at indexes {@code from} to {@code to - 1}. Views share this array, so the part that they see never changes. */
-    private Chunk[] sealed = new Chunk[CAPACITY_MIN];
+
+    /** The mark: the number of the active chunk's events that {@link #seal} has sealed. */
+    private int marked;
+
+    /** Monotonic time at which the first event after the mark was added. */
+    private long unsealedSinceNs;
+    /** The closed chunks, at indexes {@code from} to {@code to - 1}. Views share this array, so the part that they see never changes. */
+    private Chunk[] closed = new Chunk[CAPACITY_MIN];
 
     private int from;
     private int to;
-    private long sealedBytes;
-    private long sealedEvents;
+    private long closedBytes;
+    private long closedEvents;
     private Position floor;
     private long floorOrdinal;
 
@@ -41,7 +56,8 @@ public final class ChunkLog {
      * @param floor position above which the log is complete: an id or an entry id, depending on the order
      * @param floorOrdinal ordinal of the newest event at or below the floor
      */
-    public ChunkLog(StripeId stripe, SliceMerge.Order order, Position floor, long floorOrdinal) {
+    public ChunkLog(StripeId stripe, SliceMerge.Order order, Position floor, long floorOrdinal, SealClock clock) {
+        this.clock = clock;
         this.floor = floor;
         this.floorOrdinal = floorOrdinal;
         this.generation = stripe.stream().generation();
@@ -55,7 +71,7 @@ public final class ChunkLog {
      * An active chunk with room for a little more than the chunk before it had. Under load, each chunk would otherwise grow step by step to
      * the same size.
      *
-     * @param firstBytes the room that the first event needs, which is all that a slow stream's chunk takes
+     * @param firstBytes the room that the first event needs, which is all that a stream's first chunk takes
      */
     private ChunkBuilder presizedActive(StreamSettings settings, int firstBytes) {
         if (order != SliceMerge.Order.ID) {
@@ -64,26 +80,34 @@ public final class ChunkLog {
         if (from == to) {
             return new ChunkBuilder(generation, stripe, 1, firstBytes);
         }
-        Chunk before = sealed[to - 1];
-        long events = Math.min(settings.chunkMaxEvents(), before.count() + before.count() / 8L);
-        long bytes = Math.min(settings.chunkMaxBytes(), before.slabLength() + before.slabLength() / 8L);
-        return new ChunkBuilder(generation, stripe, (int) events, (int) Math.max(bytes, firstBytes));
+        Chunk before = closed[to - 1];
+        long events = before.count() + before.count() / 8L;
+        long bytes = before.slabLength() + before.slabLength() / 8L;
+        long slowBytes = firstBytes + (SLOW_EVENTS - 1L) * before.slabLength() / before.count();
+        if (events <= SLOW_EVENTS && slowBytes <= SLOW_BYTES_MAX) {
+            events = SLOW_EVENTS;
+            bytes = slowBytes;
+        }
+        return new ChunkBuilder(generation, stripe, (int) Math.min(settings.chunkMaxEvents(), events), (int)
+                Math.max(Math.min(settings.chunkMaxBytes(), bytes), firstBytes));
     }
 
-    /** Adds an event at the end. Seals the active chunk first if that is full. True if a chunk begins with the event. */
-    @CanIgnoreReturnValue
-    public boolean add(Event event, StreamSettings settings) {
+    /** Adds an event at the end. Closes the active chunk first if that is full. */
+    public void add(Event event, StreamSettings settings) {
         byte[] payload = event.payload();
         int bytes = ChunkBuilder.slabBytesMax(event.type(), payload, 0, payload.length);
-        if (active.count() >= settings.chunkMaxEvents() || active.slabLength() + bytes > settings.chunkMaxBytes()) {
-            seal();
+        if (active.count() >= settings.chunkMaxEvents()
+                || active.slabLength() + bytes > settings.chunkMaxBytes()
+                || (marked == active.count() && !active.hasRoom(bytes))) {
+            close();
         }
-        boolean begins = active.isEmpty();
-        if (begins) {
+        if (active.isEmpty()) {
             active = presizedActive(settings, bytes);
         }
+        if (marked == active.count()) {
+            unsealedSinceNs = clock.monotonicNs();
+        }
         active.add(event);
-        return begins;
     }
 
     /** Keeps a block that begins with the last event; see {@link Chunk#blocks}. */
@@ -91,82 +115,117 @@ public final class ChunkLog {
         active.keep(block);
     }
 
-    /** Seals the active chunk. False if there are no events in it. */
+    /** Seals all events. False if nothing has changed. */
     @CanIgnoreReturnValue
     public boolean seal() {
-        if (active.isEmpty()) {
+        if (marked == active.count()) {
             return false;
         }
-        addSealed(active.seal());
-        active = empty;
+        marked = active.count();
+        if (marked > SLOW_EVENTS || active.heapBytes() > SLOW_BYTES_MAX || order != SliceMerge.Order.ID) {
+            close();
+        }
         return true;
+    }
+
+    /** Catches up with the clock. Call this before further events are added, which must not count as sealed too. */
+    @CanIgnoreReturnValue
+    public boolean sealIfDue() {
+        return marked < active.count() && isAllSealed() && seal();
+    }
+
+    private boolean isAllSealed() {
+        return marked == active.count() || clock.sealsInMs(active.ms(marked), unsealedSinceNs) == 0;
+    }
+
+    /** Closes the active chunk if all its events are sealed, so that it can be released. False if nothing has changed. */
+    @CanIgnoreReturnValue
+    public boolean closeIfSealed() {
+        boolean closes = !active.isEmpty() && isAllSealed();
+        if (closes) {
+            close();
+        }
+        return closes;
+    }
+
+    private void close() {
+        if (!active.isEmpty()) {
+            addClosed(active.seal());
+            active = empty;
+            marked = 0;
+        }
     }
 
     /** Adds a whole chunk at the end. */
     public void add(Chunk chunk) {
-        seal();
-        addSealed(chunk);
+        close();
+        addClosed(chunk);
     }
 
-    private void addSealed(Chunk chunk) {
-        if (to == sealed.length) {
+    private void addClosed(Chunk chunk) {
+        if (to == closed.length) {
             moveTo(2 * (to - from));
         }
-        sealed[to++] = chunk;
-        sealedBytes += chunk.heapBytes();
-        sealedEvents += chunk.count();
+        closed[to++] = chunk;
+        closedBytes += chunk.heapBytes();
+        closedEvents += chunk.count();
     }
 
     /** Copies events to the front, and lowers the floor. They must be all events from their first one up to the floor. */
     public void addOlder(List<Slice> older, StreamSettings settings) {
-        List<Chunk> newer = Arrays.asList(sealed).subList(from, to);
+        List<Chunk> newer = Arrays.asList(closed).subList(from, to);
         ChunkBuilder newest = active;
-        sealed = new Chunk[newer.size() + CAPACITY_MIN];
+        int newestMarked = marked;
+        long newestSinceNs = unsealedSinceNs;
+        closed = new Chunk[newer.size() + CAPACITY_MIN];
         from = 0;
         to = 0;
-        sealedBytes = 0;
-        sealedEvents = 0;
+        closedBytes = 0;
+        closedEvents = 0;
         active = empty;
+        marked = 0;
         for (Slice slice : older) {
             for (int i = slice.from(); i < slice.to(); i++) {
                 add(slice.chunk().event(i), settings);
             }
         }
-        seal();
-        newer.forEach(this::addSealed);
+        close();
+        newer.forEach(this::addClosed);
         active = newest;
-        floor = oldest().first().previous();
-        floorOrdinal = oldest().ordinal(0) - 1;
+        marked = newestMarked;
+        unsealedSinceNs = newestSinceNs;
+        floor = closed[from].first().previous();
+        floorOrdinal = closed[from].ordinal(0) - 1;
     }
 
-    /** Moves the sealed chunks to a new array. Views keep the old one unchanged, and chunks that have left can be freed. */
+    /** Moves the closed chunks to a new array. Views keep the old one unchanged, and chunks that have left can be freed. */
     private void moveTo(int capacity) {
-        sealed = Arrays.copyOfRange(sealed, from, from + Math.max(CAPACITY_MIN, capacity));
+        closed = Arrays.copyOfRange(closed, from, from + Math.max(CAPACITY_MIN, capacity));
         to -= from;
         from = 0;
     }
 
-    /** Decides whether the oldest sealed chunk is released. */
+    /** Decides whether the oldest closed chunk is released. */
     public interface ReleaseRule {
         /** @param freed heap bytes of the chunks that are already released */
         boolean releases(Chunk oldest, long freed);
     }
 
-    /** Releases the oldest sealed chunks, as long as {@code leaving} allows; returns their heap bytes. */
+    /** Releases the oldest closed chunks, as long as {@code leaving} allows; returns their heap bytes. */
     @CanIgnoreReturnValue
     public long release(ReleaseRule releaseRule) {
         long freed = 0;
         int first = from;
-        while (from < to && releaseRule.releases(sealed[from], freed)) {
-            freed += sealed[from].heapBytes();
-            sealedEvents -= sealed[from].count();
+        while (from < to && releaseRule.releases(closed[from], freed)) {
+            freed += closed[from].heapBytes();
+            closedEvents -= closed[from].count();
             from++;
         }
         if (from > first) {
-            Chunk last = sealed[from - 1];
+            Chunk last = closed[from - 1];
             floor = ChunkView.end(last, order);
             floorOrdinal = last.ordinal(last.count() - 1);
-            sealedBytes -= freed;
+            closedBytes -= freed;
             moveTo(to - from);
         }
         return freed;
@@ -192,30 +251,31 @@ public final class ChunkLog {
         return floorOrdinal;
     }
 
-    public boolean hasActive() {
-        return !active.isEmpty();
+    /** The time by which the log is ranked for eviction: the end of its oldest chunk, or the start if that still grows. */
+    public long oldestMs() {
+        return from < to ? closed[from].ms(closed[from].count() - 1) : active.isEmpty() ? Long.MAX_VALUE : active.ms(0);
     }
 
-    public int sealed() {
-        return to - from;
-    }
-
-    /** The oldest sealed chunk; there must be one. */
-    public Chunk oldest() {
-        return sealed[from];
+    /** The last event of the oldest chunk; {@link Position#MAX} if there is none whose events are all sealed. */
+    public Position oldestEnd() {
+        if (from < to) {
+            return closed[from].last();
+        }
+        return !active.isEmpty() && isAllSealed() ? active.view().last() : Position.MAX;
     }
 
     /** Number of events. */
     public long count() {
-        return sealedEvents + active.count();
+        return closedEvents + active.count();
     }
 
     /** Heap bytes, the active chunk included. */
     public long bytes() {
-        return sealedBytes + active.heapBytes();
+        return closedBytes + active.heapBytes();
     }
 
     public ChunkView view() {
-        return new ChunkView(sealed, from, to, active.isEmpty() ? null : active.view(), order);
+        return new ChunkView(
+                closed, from, to, active.isEmpty() ? null : active.view(), order, marked, unsealedSinceNs, clock);
     }
 }

@@ -7,46 +7,65 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link ChunkLog} at one moment. Immutable; any thread. */
+/** A {@link ChunkLog} at one moment. Its events never change, but more of them count as sealed as time passes. Any thread. */
 public final class ChunkView {
-    static final ChunkView EMPTY = new ChunkView(new Chunk[0], 0, 0, null, SliceMerge.Order.ID);
+    static final ChunkView EMPTY = new ChunkView(new Chunk[0], 0, 0, null, SliceMerge.Order.ID, 0, 0, SealClock.NEVER);
 
     /** Shared with later views, which only add chunks from {@link #to} on. */
-    private final Chunk[] sealed;
+    private final Chunk[] closed;
 
     private final int from;
     private final int to;
     private final @Nullable Chunk active;
     private final SliceMerge.Order order;
+    private final int marked;
+    private final long unsealedSinceNs;
+    private final SealClock clock;
 
     /**
-     * @param sealed sealed chunks at indexes {@code from} to {@code to - 1}, none empty
+     * @param closed closed chunks at indexes {@code from} to {@code to - 1}, none empty
      * @param active the events that the active chunk holds now; null if there are none
+     * @param marked number of these events that are sealed whatever the time
+     * @param unsealedSinceNs monotonic time at which the next one was added
      */
-    public ChunkView(Chunk[] sealed, int from, int to, @Nullable Chunk active, SliceMerge.Order order) {
-        this.sealed = sealed;
+    public ChunkView(
+            Chunk[] closed,
+            int from,
+            int to,
+            @Nullable Chunk active,
+            SliceMerge.Order order,
+            int marked,
+            long unsealedSinceNs,
+            SealClock clock) {
+        this.closed = closed;
         this.from = from;
         this.to = to;
         this.active = active;
         this.order = order;
-    }
-
-    int sealed() {
-        return to - from;
+        this.marked = marked;
+        this.unsealedSinceNs = unsealedSinceNs;
+        this.clock = clock;
     }
 
     /** Number of chunks, the active one included. */
     int size() {
-        return active == null ? sealed() : sealed() + 1;
-    }
-
-    @Nullable
-    public Chunk active() {
-        return active;
+        return active == null ? to - from : to - from + 1;
     }
 
     Chunk get(int i) {
-        return i < sealed() || active == null ? sealed[from + i] : active;
+        return i < to - from || active == null ? closed[from + i] : active;
+    }
+
+    /** The time until all events are sealed; 0 if they are now. */
+    long sealsInMs() {
+        return active == null || marked == active.count() ? 0 : clock.sealsInMs(active.ms(marked), unsealedSinceNs);
+    }
+
+    /** The position up to which all events are sealed now. */
+    Position sealedThrough() {
+        return active == null || sealsInMs() == 0
+                ? Position.MAX
+                : active.position(marked).previous();
     }
 
     /** The position at which a chunk ends: an id or an entry id, depending on the order. */

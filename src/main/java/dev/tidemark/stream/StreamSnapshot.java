@@ -109,9 +109,19 @@ public final class StreamSnapshot {
     public Position sealedThrough() {
         Position sealed = end();
         for (StripeSnapshot stripe : stripes) {
-            sealed = Position.min(sealed, stripe.sealedThrough());
+            sealed = Position.min(sealed, stripe.chunks().sealedThrough());
         }
         return sealed;
+    }
+
+    /** The time until the next events are sealed; {@link Long#MAX_VALUE} if all are. No change is reported then. */
+    public long sealsInMs() {
+        long soonest = Long.MAX_VALUE;
+        for (int i = 0; i < stripes.size(); i++) {
+            long ms = stripes.get(i).chunks().sealsInMs();
+            soonest = ms > 0 ? Math.min(soonest, ms) : soonest;
+        }
+        return soonest;
     }
 
     /** Ordinals of the newest acknowledged events of all stripes, added up. */
@@ -150,9 +160,22 @@ public final class StreamSnapshot {
         return sum(stripe -> stripe.payloadBytesAfter(position));
     }
 
-    /** Slab bytes of the sealed chunks that end above {@code position}. */
-    public long sealedBytesAfter(Position position) {
-        return sum(stripe -> stripe.sealedBytesAfter(position));
+    /** Slab bytes of the final events above {@code position}, sealed or not. */
+    public long slabBytesAfter(Position position) {
+        long bytes = 0;
+        for (int i = 0; i < stripes.size(); i++) {
+            bytes += stripes.get(i).slabBytesAfter(position);
+        }
+        return bytes;
+    }
+
+    /** Like {@link #oldestSealedMsAfter}, but includes the final events that aren't sealed. */
+    public long oldestMsAfter(Position position) {
+        long oldest = Long.MAX_VALUE;
+        for (int i = 0; i < stripes.size(); i++) {
+            oldest = Math.min(oldest, stripes.get(i).oldestMsAfter(position));
+        }
+        return oldest;
     }
 
     private long sum(ToLongFunction<StripeSnapshot> metric) {

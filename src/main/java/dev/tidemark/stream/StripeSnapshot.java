@@ -80,28 +80,32 @@ public record StripeSnapshot(
         return sum;
     }
 
-    /** Slab bytes of the sealed chunks that end above {@code position}. */
-    public long sealedBytesAfter(Position position) {
+    /** Bytes of the JSON objects above {@code position}, sealed or not, with the payloads that stand before them. */
+    public long slabBytesAfter(Position position) {
         long bytes = 0;
-        for (int i = chunks.sealed() - 1; i >= 0 && chunks.get(i).last().isAfter(position); i--) {
-            bytes += chunks.get(i).slabLength();
+        for (int i = chunks.size() - 1; i >= 0 && chunks.get(i).last().isAfter(position); i--) {
+            Chunk chunk = chunks.get(i);
+            int first = chunk.firstAfter(position);
+            bytes += chunk.slabLength() - Math.min(chunk.jsonStart(first), chunk.payloadStart(first));
         }
         return bytes;
     }
 
     /** Time in the id of the oldest sealed event above {@code position}, Unix milliseconds; {@link Long#MAX_VALUE} if there is none. */
     public long oldestSealedMsAfter(Position position) {
-        return oldestMsAfter(position, chunks.sealed());
-    }
-
-    /** Like {@link #oldestSealedMsAfter}, but includes the active chunk. */
-    public long oldestMsAfter(Position position) {
-        return oldestMsAfter(position, chunks.size());
-    }
-
-    private long oldestMsAfter(Position position, int amongChunks) {
         int first = chunks.firstAfter(position);
-        if (first >= amongChunks) {
+        if (first == chunks.size()) {
+            return Long.MAX_VALUE;
+        }
+        Chunk chunk = chunks.get(first);
+        Position oldest = chunk.position(chunk.firstAfter(position));
+        return oldest.isAfter(chunks.sealedThrough()) ? Long.MAX_VALUE : oldest.ms();
+    }
+
+    /** Like {@link #oldestSealedMsAfter}, but includes the events that aren't sealed. */
+    public long oldestMsAfter(Position position) {
+        int first = chunks.firstAfter(position);
+        if (first == chunks.size()) {
             return Long.MAX_VALUE;
         }
         Chunk chunk = chunks.get(first);
@@ -156,12 +160,6 @@ public record StripeSnapshot(
         }
         Collections.reverse(slices);
         return slices;
-    }
-
-    /** The position up to which no event is in the active chunk. */
-    Position sealedThrough() {
-        Chunk active = chunks.active();
-        return active == null ? Position.MAX : active.first().previous();
     }
 
     /** Position of the event with that ordinal; null if memory doesn't hold the event. */

@@ -96,9 +96,7 @@ class KeeperTest {
         succeeded(world.append(1));
         assertEquals(Keeper.TICK_MS, world.keeper().pauseMs(), "the append waited for the opening");
         world.pass(100);
-        assertEquals(Keeper.TICK_MS_SEALING, world.keeper().pauseMs());
-        world.pass(1_100);
-        assertEquals(Keeper.TICK_MS_MAX, world.keeper().pauseMs());
+        assertEquals(Keeper.TICK_MS_MAX, world.keeper().pauseMs(), "sealing needs no tick");
         world.liveLog.dropConnections();
         assertEquals(Keeper.TICK_MS, world.keeper().pauseMs());
     }

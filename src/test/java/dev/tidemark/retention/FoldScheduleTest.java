@@ -150,7 +150,7 @@ class FoldScheduleTest {
                 new FoldSchedule(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> false, () -> 1_001);
         FoldSchedule full =
                 new FoldSchedule(new Windows(), SafeMark.NOT_NEEDED, world.clock, LAG_MS, () -> true, () -> 1_001);
-        assertEquals(first.ms() + 660_001, many.nextCheckMs(stream, status));
+        assertEquals(first.ms() + 660_001, many.nextCheckMs(stream, stream.snapshot(), status));
         world.clock.advanceMs(first.ms() + 659_999 - world.clock.wallMs());
         assertFalse(many.isDue(stream, status));
         assertTrue(full.isDue(stream, status));

@@ -84,6 +84,16 @@ public final class ChunkBuilder {
         return slabLength;
     }
 
+    /** The time in the id of an event. */
+    public long ms(int i) {
+        return columns.ms[i];
+    }
+
+    /** True if no array must grow for an event that takes so many bytes of the slab. */
+    public boolean hasRoom(int slabBytes) {
+        return count < columns.ms.length && slabBytes <= columns.slab.length - slabLength;
+    }
+
     /** Bytes on the heap, unused room included. */
     public long heapBytes() {
         return columns.heapBytes(count) + Chunk.bytesOf(blocks);

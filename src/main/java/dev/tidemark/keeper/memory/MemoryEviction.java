@@ -1,6 +1,5 @@
 package dev.tidemark.keeper.memory;
 
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.keeper.stripe.StripeMemory;
 import dev.tidemark.runtime.Clock;
 import java.util.Comparator;
@@ -43,12 +42,12 @@ public final class MemoryEviction {
     private final Clock clock;
 
     /**
-     * A stripe's entry in the queue of stripes with sealed chunks, which is sorted by the time at which the oldest
+     * A stripe's entry in the queue of stripes with chunks, which is sorted by the time at which the oldest
      * chunk ends.
      */
     public record Oldest(long ms, long number, StripeMemory memory) {}
 
-    /** The stripes that have sealed chunks, the one with the oldest chunk first. */
+    /** The stripes that have chunks, the one with the oldest chunk first. */
     private final NavigableSet<Oldest> sealed =
             new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
 
@@ -85,15 +84,18 @@ public final class MemoryEviction {
     }
 
     /**
-     * Replaces a stripe's entry in the queue of stripes with sealed chunks, and returns the new entry.
+     * Moves a stripe's entry in the queue of stripes with chunks, and returns the new entry.
      *
-     * @param oldest the stripe's oldest sealed chunk; null if it has none, and so leaves the queue
+     * @param oldestMs {@link Long#MAX_VALUE} if the stripe has no chunk, and so leaves the queue
      */
-    public @Nullable Oldest place(StripeMemory memory, @Nullable Oldest before, @Nullable Chunk oldest) {
+    public @Nullable Oldest place(StripeMemory memory, @Nullable Oldest before, long oldestMs) {
+        if (before != null && before.ms == oldestMs) {
+            return before;
+        }
         if (before != null) {
             sealed.remove(before);
         }
-        Oldest place = oldest == null ? null : new Oldest(oldest.last().ms(), numbers++, memory);
+        Oldest place = oldestMs == Long.MAX_VALUE ? null : new Oldest(oldestMs, numbers++, memory);
         if (place != null) {
             sealed.add(place);
         }

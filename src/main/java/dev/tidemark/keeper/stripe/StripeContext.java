@@ -9,11 +9,15 @@ import dev.tidemark.keeper.LastAcknowledged;
 import dev.tidemark.keeper.MemberProgress;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.SealClock;
 import io.vertx.core.Future;
 import java.util.function.Consumer;
 
-/** Everything that the parts of one stripe's keeper share. On the keeper's event loop. */
-public final class StripeContext {
+/** Everything that the parts of one stripe's keeper share. On the keeper's event loop, except as a {@link SealClock}. */
+public final class StripeContext implements SealClock {
+    /** The time for which events gather even if their ids are old, as after an acceptance window. */
+    private static final long UNSEALED_MS_MIN = 20;
+
     /** Number of entries that are read or moved at once. */
     static final int PAGE = 250;
 
@@ -61,6 +65,23 @@ public final class StripeContext {
     /** Milliseconds since a monotonic time. */
     public long sinceMs(long ns) {
         return (clock.monotonicNs() - ns) / 1_000_000;
+    }
+
+    @Override
+    public long monotonicNs() {
+        return clock.monotonicNs();
+    }
+
+    /** Events are sealed when the oldest has the age of {@code chunk_duration}, by its id or by monotonic time. */
+    @Override
+    public long sealsInMs(long firstMs, long sinceNs) {
+        long heldMs = sinceMs(sinceNs);
+        long durationMs = stream.settings().chunkDurationMs();
+        if (heldMs >= durationMs) {
+            return 0;
+        }
+        long byIdMs = Math.max(durationMs - Math.max(0, clock.wallMs() - firstMs), UNSEALED_MS_MIN - heldMs);
+        return Math.max(0, Math.min(durationMs - heldMs, byIdMs));
     }
 
     /** Forgets the last acknowledged entry of a deleted stream. */

@@ -610,13 +610,7 @@ public final class StripeKeeper extends StripeOwner {
             return Keeper.TICK_MS;
         }
         boolean isDue = lossRecorder.isDue() || reconnect.marksRepairableLoss();
-        return isQuiet() && !isDue ? memory.tickMs() : Math.min(Keeper.TICK_MS_SEALING, memory.tickMs());
-    }
-
-    /** Skips ticks until the active chunk is due, because thousands of streams may have no other deadline. */
-    @Override
-    public long sleepMs() {
-        return state == State.OPEN && isQuiet() && !reconnect.marksRepairableLoss() ? memory.sealsInMs() : 0;
+        return isQuiet() && !isDue ? memory.tickMs() : Math.min(Keeper.TICK_MS_UNHURRIED, memory.tickMs());
     }
 
     @Override

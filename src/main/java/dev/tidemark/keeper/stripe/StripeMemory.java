@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.block.Block;
 import dev.tidemark.catalog.StoredLoss;
 import dev.tidemark.event.Event;
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.Position;
@@ -38,8 +37,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@link #store} adds the event to the <i>timeline</i>, a list of chunks in id order. The newest chunk is
  *       <i>active</i>, which means that it still grows.
  *   <li>{@link #publish} builds a new snapshot. Only now do readers and the fold see the event.
- *   <li>The active chunk is sealed when it is full, or by {@link #tick} when it is old enough. The fold archives only
- *       sealed chunks.
+ *   <li>The event is sealed when its chunk is full, or after {@code chunk_duration}. That takes no timer; see
+ *       {@link ChunkLog}. The fold archives only sealed events.
  *   <li>{@link #folded} learns that the chunk is archived. The chunk leaves memory once enough newer events are there
  *       for readers ({@link TailDepth}), or earlier if memory is short ({@link #releaseOldest}).
  * </ol>
@@ -82,18 +81,10 @@ public final class StripeMemory {
     private long lastOrdinal;
     /** The archive accounts for all ordinals up to this one. */
     private long archivedOrdinal;
-    /** Monotonic time at which the active chunk began. */
-    private long activeSinceNs;
     /** Monotonic time at which the stripe was last used. */
     private long usedNs;
 
-    /**
-     * The stripe's oldest sealed chunk, as last reported to {@link MemoryEviction}. That class queues all stripes by
-     * their oldest chunks, to decide which one releases events first when memory is short.
-     */
-    private @Nullable Chunk oldest;
-
-    /** The stripe's entry in that queue. */
+    /** The stripe's entry in the queue of {@link MemoryEviction}, which decides who releases events first. */
     private MemoryEviction.@Nullable Oldest place;
 
     /** @param queue the appends in flight, which hold back the frontier */
@@ -116,7 +107,7 @@ public final class StripeMemory {
         recorded();
         lastOrdinal = opened.lastOrdinal;
         archivedOrdinal = opened.archived.lastOrdinal();
-        timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal);
+        timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, opened.floor, opened.floorOrdinal, context);
         // Choose the first frontier. Usually that is the newest event. With a window, or with other stripes or members
         // (isMerged), the previous process may have moved the frontier beyond this stripe's newest event. In both cases
         // the frontier begins after all known losses, so that no new event falls into a gap.
@@ -151,7 +142,7 @@ public final class StripeMemory {
         watermark = archived.watermark();
         lastOrdinal = archived.lastOrdinal();
         archivedOrdinal = lastOrdinal;
-        timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, watermark, lastOrdinal);
+        timeline = new ChunkLog(context.stripe, SliceMerge.Order.ID, watermark, lastOrdinal, context);
         frontier = new StripeFrontier(context, queue, watermark, watermark);
         usedNs = context.clock.monotonicNs();
     }
@@ -260,7 +251,14 @@ public final class StripeMemory {
 
     /** Adds events that Redis has just acknowledged. Readers see them only after {@link #publish}. */
     void store(List<Event> acknowledged) {
-        acknowledged.forEach(this::store);
+        timeline().sealIfDue();
+        storeRest(acknowledged);
+    }
+
+    private void storeRest(List<Event> acknowledged) {
+        for (int i = 0; i < acknowledged.size(); i++) {
+            store(acknowledged.get(i));
+        }
         releaseFolded(depth.events());
         usedNs = context.clock.monotonicNs();
     }
@@ -274,6 +272,7 @@ public final class StripeMemory {
             storePacked(acknowledged);
             return;
         }
+        timeline().sealIfDue();
         List<Event> events = acknowledged.events();
         int at = 0;
         for (Block pack : acknowledged.packs()) {
@@ -288,7 +287,7 @@ public final class StripeMemory {
                 timeline().keep(pack.bytes());
             }
         }
-        store(at == 0 ? events : events.subList(at, events.size()));
+        storeRest(at == 0 ? events : events.subList(at, events.size()));
     }
 
     /** True if an append's events are kept only compressed, because nobody reads the stream and memory is filling. */
@@ -312,7 +311,7 @@ public final class StripeMemory {
         }
         acknowledged.events().forEach(this::advanceTo);
         // No events are left to add. The call releases folded chunks, and records the use.
-        store(List.of());
+        storeRest(List.of());
     }
 
     /**
@@ -361,9 +360,7 @@ public final class StripeMemory {
     }
 
     private void addFinal(Event event) {
-        if (timeline().add(event, stream.settings())) {
-            activeSinceNs = context.clock.monotonicNs();
-        }
+        timeline().add(event, stream.settings());
     }
 
     /** Publishes a new snapshot, with the acknowledged events and the frontier. */
@@ -415,6 +412,7 @@ public final class StripeMemory {
         advance();
         // Move the newly final events into the timeline. Their copies among the arrivals serve followers, and are
         // released once the whole stream's frontier has passed them.
+        timeline().sealIfDue();
         arrivals.settle(frontier().position()).forEach(this::addFinal);
         arrivals.release(stream.frontier());
     }
@@ -428,17 +426,13 @@ public final class StripeMemory {
         return Math.min(context.loop.limits.acceptanceBytesMax(), context.loop.memory.provisionalBytesMax());
     }
 
-    /** Reports the stripe's heap bytes to the memory budget, and its oldest sealed chunk to the eviction queue. */
+    /** Reports the stripe's heap bytes to the memory budget, and its oldest chunk to the eviction queue. */
     private void countMemory() {
         long bytes = timeline == null ? 0 : timeline.bytes();
         bytes += window == null ? 0 : window.arrivals().bytes();
         context.loop.memory.changed(bytes - context.heldBytes);
         context.heldBytes = bytes;
-        Chunk first = timeline == null || timeline.sealed() == 0 ? null : timeline.oldest();
-        if (first != oldest) {
-            oldest = first;
-            place = context.loop.memory.place(this, place, first);
-        }
+        place = context.loop.memory.place(this, place, timeline == null ? Long.MAX_VALUE : timeline.oldestMs());
     }
 
     /** Asks for a fold of all unfolded events in memory, because Redis has lost some of them. */
@@ -463,22 +457,11 @@ public final class StripeMemory {
 
     // ---- sealing, time ----
 
-    /** Seals the active chunk and moves the frontier, if their time has come. */
+    /** Moves the frontier, if its time has come. */
     void tick() {
-        if (timeline != null && ((activeIsDue() && timeline().seal()) || moveFrontier())) {
+        if (timeline != null && moveFrontier()) {
             publishChunks();
         }
-    }
-
-    /**
-     * True if the active chunk is older than the setting {@code chunk_duration}, by the stream clock or by monotonic
-     * time.
-     */
-    private boolean activeIsDue() {
-        Chunk active = timeline().view().active();
-        long durationMs = stream.settings().chunkDurationMs();
-        return active != null
-                && (context.nowMs() - active.ms(0) >= durationMs || context.sinceMs(activeSinceNs) >= durationMs);
     }
 
     /** Moves the frontier as time passes. Returns true if readers need a new snapshot because of that. */
@@ -507,29 +490,9 @@ public final class StripeMemory {
                 || (window != null && window.arrivals().hasProvisional());
     }
 
-    /**
-     * The longest pause until the stripe's next tick. It is shortest while the frontier moves with time, and longest if
-     * no chunk is active. Otherwise it is a tenth of {@code chunk_duration}, kept between {@link Keeper#TICK_MS} and
-     * {@link Keeper#TICK_MS_SEALING}, so that the chunk isn't sealed much too late.
-     */
+    /** The longest pause until the stripe's next tick. */
     long tickMs() {
-        if (timeline == null) {
-            return Keeper.TICK_MS_MAX;
-        }
-        if (movesWithTime()) {
-            return Keeper.TICK_MS;
-        }
-        long sealingMs = Math.max(Keeper.TICK_MS, stream.settings().chunkDurationMs() / 10);
-        return timeline.hasActive() ? Math.min(Keeper.TICK_MS_SEALING, sealingMs) : Keeper.TICK_MS_MAX;
-    }
-
-    /**
-     * The time for which the stripe needs no tick, because it only waits to seal its active chunk; 0 if it needs its
-     * ticks. At most a second, because {@code chunk_duration} may change.
-     */
-    long sealsInMs() {
-        long leftMs = stream.settings().chunkDurationMs() - context.sinceMs(activeSinceNs);
-        return tickMs() == Keeper.TICK_MS_SEALING ? Math.min(1_000, leftMs) : 0;
+        return timeline != null && movesWithTime() ? Keeper.TICK_MS : Keeper.TICK_MS_MAX;
     }
 
     /** Seals the acknowledged events; returns the frontier. */
@@ -549,11 +512,13 @@ public final class StripeMemory {
      * @param newArchivedOrdinal the archive accounts for all ordinals up to this one
      */
     void folded(Position newWatermark, long newArchivedOrdinal) {
+        long heldBytes = timeline().bytes();
         watermark = Position.max(watermark, newWatermark);
         context.published.folded = watermark;
         archivedOrdinal = Math.max(archivedOrdinal, newArchivedOrdinal);
         losses = losses.advanced(Loss.State.ARCHIVED, loss -> loss.ordinals().last() <= newArchivedOrdinal);
-        if (releaseFolded(depth.events())) {
+        timeline().sealIfDue();
+        if (releaseFolded(depth.events()) || timeline().bytes() < heldBytes) {
             publishChunks();
         }
     }
@@ -582,10 +547,14 @@ public final class StripeMemory {
         }
     }
 
-    /** Releases folded chunks, except for the newest {@code keepEvents} events. False if there were none. */
+    /** Releases folded chunks, except for the newest {@code keepEvents} events. False if no chunk has changed. */
     @CanIgnoreReturnValue
     private boolean releaseFolded(long keepEvents) {
         ChunkLog chunks = timeline();
+        boolean hasClosed = keepEvents == 0 && chunks.closeIfSealed();
+        if (chunks.oldestEnd().isAfter(watermark)) {
+            return hasClosed;
+        }
         // The rule is applied to the oldest chunk, again and again. That chunk is released if it is folded, and the
         // newer chunks still have keepEvents events. mayRelease() makes exceptions for slow streams.
         ChunkLog.ReleaseRule isSurplus = (chunk, freed) -> {
@@ -593,7 +562,7 @@ public final class StripeMemory {
             return !chunk.last().isAfter(watermark)
                     && (newer >= keepEvents || (newer > 0 && depth.mayRelease(chunk, newer)));
         };
-        return chunks.release(isSurplus) > 0;
+        return chunks.release(isSurplus) > 0 || hasClosed;
     }
 
     /**
@@ -685,9 +654,7 @@ public final class StripeMemory {
      * @param unfoldedToo true if unfolded events may be released too; see {@link #mayLeaveThrough}
      */
     public long nextLeavesMs(boolean unfoldedToo) {
-        Position end = timeline == null || timeline.sealed() == 0
-                ? Position.MAX
-                : timeline.oldest().last();
+        Position end = timeline == null ? Position.MAX : timeline.oldestEnd();
         return end.isAfter(mayLeaveThrough(unfoldedToo)) ? Long.MAX_VALUE : end.ms();
     }
 
@@ -702,11 +669,12 @@ public final class StripeMemory {
      */
     public long releaseOldest(long bytesWanted, long untilMs, boolean unfoldedToo) {
         Position through = mayLeaveThrough(unfoldedToo);
+        boolean hasClosed = timeline().closeIfSealed();
         long released = timeline()
                 .release((chunk, freed) -> freed < bytesWanted
                         && !chunk.last().isAfter(through)
                         && (freed == 0 || chunk.last().ms() <= untilMs));
-        if (released > 0) {
+        if (released > 0 || hasClosed) {
             publish();
         }
         return released;

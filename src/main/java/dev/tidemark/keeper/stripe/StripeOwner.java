@@ -21,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 public abstract class StripeOwner {
     public final StripeContext context;
     public final StripeMemory memory;
-    /** The monotonic time at which {@link #sleepMs} ends; 0 if the stripe gets each tick. The keeper writes it. */
-    public long sleepsUntilNs;
-
     final KeeperStream stream;
     final KeeperLoop loop;
     final AppendQueue queue;
@@ -58,19 +55,11 @@ public abstract class StripeOwner {
     /** Moves the frontier of a member towards the position that it was asked to reach. */
     public void reach() {}
 
-    /** Called several times a second, for sealing, deadlines and retries. */
+    /** Called several times a second, for frontiers, deadlines and retries. */
     public abstract void tick();
 
     /** Longest pause until the next tick; {@link Keeper#TICK_MS_MAX} if the stripe has no deadline. */
     public abstract long tickMs();
-
-    /**
-     * Time from now in which the stripe needs no tick at all; 0 if it needs each one. The stripe can end that time
-     * early, through {@link Keeper#watch}.
-     */
-    public long sleepMs() {
-        return 0;
-    }
 
     /** True if no append waits for its response. */
     public boolean isQuiet() {

@@ -4,6 +4,7 @@ import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.PageCollector;
+import dev.tidemark.stream.ChunkLog;
 import dev.tidemark.stream.LiveStream;
 
 /**
@@ -22,9 +23,6 @@ final class TailDepth {
      * for its events like a read.
      */
     private static final long FOLLOWED_MS = 3_000;
-
-    /** A chunk with fewer events takes more heap for itself than for them. */
-    private static final int CHUNK_EVENTS_MIN = 4;
 
     private final StripeContext context;
 
@@ -65,8 +63,8 @@ final class TailDepth {
     }
 
     /**
-     * True if a folded chunk may be released although it is among the newest {@link #events}. So a slow stream without
-     * reads keeps only its last chunk, also if it has followers.
+     * True if a folded chunk may be released although it is among the newest {@link #events}. So a slow stream keeps only
+     * its last chunk and the events that reads have asked for, also if it has followers.
      *
      * @param newer number of events after the chunk
      */
@@ -75,7 +73,9 @@ final class TailDepth {
             return false;
         }
         return newer >= events(/* isFollowed= */ false)
-                || (chunk.count() < CHUNK_EVENTS_MIN && read() == 0 && forTrims() == 0 && followsReaders(context));
+                || (chunk.count() <= ChunkLog.SLOW_EVENTS
+                        && newer >= Math.max(read(), forTrims())
+                        && followsReaders(context));
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.tidemark.keeper.stripe.Mint;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.ChunkLog;
 import dev.tidemark.stream.ChunkView;
+import dev.tidemark.stream.SealClock;
 import dev.tidemark.stream.SliceMerge;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -42,7 +43,8 @@ public class TimelineBenchmark {
             new StripeId(new StreamId(new StreamName("benchmark"), new Generation(4711)), 0),
             SliceMerge.Order.ID,
             Position.ZERO,
-            0);
+            0,
+            SealClock.NEVER);
     private Position watermark = Position.ZERO;
     private long ordinal;
 
