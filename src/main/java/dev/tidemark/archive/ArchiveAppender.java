@@ -152,9 +152,19 @@ public interface ArchiveAppender extends ArchiveReader {
      *
      * @param done completes on any thread
      * @param hurry makes the fsync begin now; any thread
+     * @param round the fsync of all archives that share this one; never fails, and completes after their {@code done}.
+     *     Null if this is that fsync, or if nothing is shared
      */
-    record Force(CompletableFuture<Void> done, Runnable hurry) {
-        public static final Force DONE = new Force(CompletableFuture.completedFuture(null), () -> {});
+    record Force(
+            CompletableFuture<Void> done,
+            Runnable hurry,
+            @Nullable Force round) {
+        public static final Force DONE = new Force(CompletableFuture.completedFuture(null), () -> {}, null);
+    }
+
+    /** True if a small fold would share its fsync with other archives, and {@link #takeHoles} has nothing. */
+    default boolean foldsJointly() {
+        return false;
     }
 
     /** Like {@link #force}, but may complete later. Until then, the archive must not be written, pruned or verified. */

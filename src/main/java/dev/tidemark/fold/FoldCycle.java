@@ -7,6 +7,7 @@ import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.FoldCallbacks;
 import dev.tidemark.livelog.LiveLogPage;
@@ -18,10 +19,14 @@ import dev.tidemark.stream.Loss;
 import dev.tidemark.stream.SafeMark;
 import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
+import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +72,9 @@ final class FoldCycle {
 
     /** Number of entries of each stripe that {@link #lookAhead} reads. */
     private static final int LOOK_AHEAD = 500;
+
+    /** Largest slice of a stream in a {@link JointFold}. */
+    private static final long JOINT_BYTES_MAX = 32 << 10;
 
     private final FoldCallbacks keepers;
     private final LiveLogReader reader;
@@ -132,9 +140,53 @@ final class FoldCycle {
         if (fold.knowsArchive()) {
             return Future.succeededFuture();
         }
+        loadOrdinals(fold);
+        return loadLiveLog(fold).otherwiseEmpty();
+    }
+
+    private static void loadOrdinals(StreamFold fold) {
         fold.setLoadedOrdinals(ArchivedStripes.accounted(fold.stream, fold.archive));
         TrimPlanner.learnFromMemory(fold);
-        return loadLiveLog(fold).otherwiseEmpty();
+    }
+
+    /**
+     * Steps 0 to 3 for a {@link JointFold}: appends all sealed events as one small slice from memory. Returns null
+     * instead if anything needs a whole cycle.
+     */
+    @Nullable
+    SliceCheck appendIfUsual(StreamFold fold) {
+        StreamSnapshot memory = fold.stream.snapshot();
+        if (stopping
+                || fold.stream.isDeleted()
+                || fold.status().isFailing()
+                || !memory.isOpen()
+                || !memory.arrivesInOrder()
+                || !memory.losses().all().isEmpty()
+                || !fold.archive.foldsJointly()) {
+            return null;
+        }
+        fold.verified(fold.archive.verifyBeforeFold());
+        if (fold.isRefolding() || !memory.covers(fold.archivedThrough())) {
+            return null;
+        }
+        if (!fold.knowsArchive()) {
+            loadOrdinals(fold);
+        }
+        Position target = memory.sealedThrough();
+        List<Slice> slices =
+                cut(fold, memory.after(fold.archivedThrough(), Limits.SLICE_EVENTS_MAX, JOINT_BYTES_MAX), target);
+        if (slices.isEmpty()
+                || !Slice.through(memory.after(slices.get(slices.size() - 1).last(), 1, 1), target)
+                        .isEmpty()) {
+            return null;
+        }
+        SliceCheck check = new SliceCheck(fold, slices, List.of());
+        if (!check.missing().isEmpty()) {
+            return null;
+        }
+        append(fold, slices, check.last());
+        fold.producers().appended(slices, clock.wallMs());
+        return check;
     }
 
     private Future<Void> loadLiveLog(StreamFold fold) {
@@ -375,19 +427,23 @@ final class FoldCycle {
         }
         append(fold, rest, check.last());
         fold.producers().appended(slices, clock.wallMs());
-        return fold.force().map(forced -> publish(fold, slices, check)).andThen(ended -> fold.forced());
+        return fold.force()
+                .map(forced -> {
+                    publish(fold, check);
+                    copySeam(fold);
+                    return true;
+                })
+                .andThen(ended -> fold.forced());
     }
 
-    /** Steps 5 and 6: publishes the new W to readers and keepers, and copies it to Redis. Always returns true. */
-    private boolean publish(StreamFold fold, List<Slice> slices, SliceCheck check) {
+    /** Step 5: publishes the new W to readers and keepers. */
+    void publish(StreamFold fold, SliceCheck check) {
         fold.archive.publish(check.last());
         fold.producers().published();
-        fold.folded(slices, check);
+        fold.folded(check.slices(), check);
         for (int s = 0; s < fold.stream.stripes(); s++) {
             keepers.folded(fold.stream, s, check.last(), fold.accounted().get(s).through());
         }
-        copySeam(fold);
-        return true;
     }
 
     private static void append(StreamFold fold, Loss hole) {
@@ -414,35 +470,55 @@ final class FoldCycle {
      * fold everything above that mark again.
      */
     void copySeam(StreamFold fold) {
-        Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
-        if (kept.equals(Position.ZERO) || !fold.beginCopy()) {
-            return;
+        Position kept = beginCopy(fold);
+        if (kept != null) {
+            trimmer.copySeam(fold.stream.id(), kept).onComplete(copied -> copied(List.of(fold), copied));
         }
-        trimmer.copySeam(fold.stream.id(), kept).onComplete(copied -> {
-            if (copied.failed()) {
-                LOG.debug("the seam wasn't copied to Redis: {}", copied.cause().getMessage());
+    }
+
+    /** Step 6 for several streams, in one batch. */
+    void copySeams(List<StreamFold> folds) {
+        Map<StreamId, Position> seams = new LinkedHashMap<>();
+        List<StreamFold> begun = new ArrayList<>(folds.size());
+        for (StreamFold fold : folds) {
+            Position kept = beginCopy(fold);
+            if (kept != null) {
+                seams.put(fold.stream.id(), kept);
+                begun.add(fold);
             }
-            fold.copied(() -> copySeam(fold));
-        });
+        }
+        if (!begun.isEmpty()) {
+            trimmer.copySeams(seams).onComplete(copied -> copied(begun, copied));
+        }
+    }
+
+    /** The value to copy; null if no copy may begin now. */
+    private @Nullable Position beginCopy(StreamFold fold) {
+        Position kept = Position.min(fold.archive.watermark(), safe.of(fold.stream.id()));
+        return kept.equals(Position.ZERO) || !fold.beginCopy() ? null : kept;
+    }
+
+    private void copied(List<StreamFold> folds, AsyncResult<Void> copied) {
+        if (copied.failed()) {
+            LOG.debug("the seam wasn't copied to Redis: {}", copied.cause().getMessage());
+        }
+        folds.forEach(fold -> fold.copied(() -> copySeam(fold)));
     }
 
     // ---- step 7 ----
 
     /** Trims the folded events that exceed the bounds of retention. */
     Future<Void> trim(StreamFold fold) {
-        TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
-        // Entries with erased payloads must leave Redis too, even if retention would keep them.
-        TrimBounds.Bounds wanted = new TrimBounds.Bounds(
-                kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
         if (fold.state() == StreamFold.State.OUT_OF_TURN) {
             // A young stream shares its fsync with other streams, and has given up its turn while it waited. Trim only
             // within a turn, because the turns limit how many trims and their reads run at once. So queue the stream
             // again if a trim may be due.
-            if (mayTrim(fold, wanted)) {
+            if (mayTrim(fold)) {
                 fold.askForAnotherTurn();
             }
             return Future.succeededFuture();
         }
+        TrimBounds.Bounds wanted = wanted(fold);
         // A limit such as "keep 1,000 events" is turned into a position with the TrimIndex. That index may lack events
         // that an earlier process has folded, so learn() first adds a page of them. If it returns true, there may be
         // more pages, and this method runs again after the trim.
@@ -468,12 +544,20 @@ final class FoldCycle {
         });
     }
 
+    private TrimBounds.Bounds wanted(StreamFold fold) {
+        TrimBounds.Bounds kept = bounds.of(fold.stream.settings(), clock.wallMs());
+        // Entries with erased payloads must leave Redis too, even if retention would keep them.
+        return new TrimBounds.Bounds(
+                kept.keepEvents(), kept.keepBytes(), Position.max(kept.keepFrom(), fold.stream.sweepsBelow()));
+    }
+
     /**
      * True if a trim may be due, so that another turn is worthwhile. If the live log only exceeds its age limit, that
      * counts only for an urgent fold ({@link StreamFold#isUrgent}). Otherwise retention requests such trims later, in
      * batches.
      */
-    private static boolean mayTrim(StreamFold fold, TrimBounds.Bounds wanted) {
+    boolean mayTrim(StreamFold fold) {
+        TrimBounds.Bounds wanted = wanted(fold);
         // Line by line: the live log's start is unknown; there is a limit in bytes, which isn't checked here; the live
         // log has too many events; its first entry is too old.
         return !fold.knowsLiveLog()

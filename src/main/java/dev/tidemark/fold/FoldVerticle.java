@@ -14,6 +14,7 @@ import dev.tidemark.livelog.LiveLogException;
 import dev.tidemark.runtime.CallerContext;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.FoldStatus;
+import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -52,6 +53,8 @@ import org.slf4j.LoggerFactory;
  * <p>A cycle gives up its turn early if it only waits: for a trim in Redis ({@link #leave}), or for an fsync that young
  * streams share ({@link #awaitOutside}). All other work on a stream's archive runs on the lane too, between two cycles
  * or two slices.
+ *
+ * <p>Slow young streams need no turns. {@link #foldJointly} folds them in one {@link JointFold}.
  */
 final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
     private static final Logger LOG = LoggerFactory.getLogger(FoldVerticle.class);
@@ -139,6 +142,61 @@ final class FoldVerticle extends VerticleBase implements StreamFold.Lane {
      */
     Future<Position> foldAll(LiveStream stream) {
         return ports.keepers().seal(stream).compose(frontier -> onFold(promise -> join(of(stream), promise, true)));
+    }
+
+    void foldJointly(List<LiveStream> streams, Folds.Outcomes outcomes) {
+        JointFold job = new JointFold(cycle);
+        Promise<Void> published = callers.promise();
+        this.<Integer>onFold(promise -> promise.complete(begin(job, streams, published)))
+                .onFailure(stopping -> outcomes.left(streams))
+                .onSuccess(taken -> {
+                    outcomes.left(job.unusual);
+                    if (taken < streams.size()) {
+                        foldJointly(streams.subList(taken, streams.size()), outcomes);
+                    }
+                    published.future().onSuccess(all -> {
+                        outcomes.ended(job.ended);
+                        outcomes.left(job.untrimmed);
+                    });
+                });
+    }
+
+    /** Begins a job with the first of some streams, and returns their number. */
+    private int begin(JointFold job, List<LiveStream> streams, Promise<Void> published) {
+        long beganNs = clock.monotonicNs();
+        int taken = 0;
+        while (taken < streams.size() && !job.isFull()) {
+            LiveStream stream = streams.get(taken++);
+            StreamFold fold = ofLiving(stream);
+            if (fold == null) {
+                job.unusual.add(stream);
+            } else {
+                job.add(fold);
+            }
+        }
+        var unused = job.forced()
+                .whenComplete((forced, never) -> post(() -> {
+                    job.publish((fold, events) -> endedJointly(fold, events, beganNs));
+                    published.complete();
+                }));
+        return taken;
+    }
+
+    /** Null if the stream or the lane has ended, or the archive can't be found. */
+    private @Nullable StreamFold ofLiving(LiveStream stream) {
+        try {
+            return stopped || stream.isDeleted() ? null : of(stream);
+        } catch (RuntimeException forItsOwnCycle) {
+            return null;
+        }
+    }
+
+    private void endedJointly(StreamFold fold, AsyncResult<Integer> events, long beganNs) {
+        if (events.succeeded()) {
+            metrics.times.add(clock.monotonicNs() - beganNs);
+            metrics.folded.add(events.result());
+        }
+        ended(fold, events.map(fold.archivedThrough()));
     }
 
     /** Copies the stream's W to Redis again. */

@@ -15,9 +15,11 @@ import io.vertx.core.Future;
 import io.vertx.core.ThreadingModel;
 import io.vertx.core.Vertx;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +95,13 @@ public final class FoldWorkers implements Folds, ArchivedState {
     @Override
     public Future<Position> fold(LiveStream stream) {
         return of(stream.id()).fold(stream);
+    }
+
+    @Override
+    public void foldJointly(List<LiveStream> streams, Outcomes outcomes) {
+        streams.stream()
+                .collect(Collectors.groupingBy(stream -> of(stream.id()), LinkedHashMap::new, Collectors.toList()))
+                .forEach((lane, its) -> lane.foldJointly(its, outcomes));
     }
 
     @Override

@@ -89,6 +89,10 @@ final class SliceCheck {
         missing.sort(ARCHIVE_ORDER);
     }
 
+    List<Slice> slices() {
+        return slices;
+    }
+
     /** Id of the slice's last event. */
     Position last() {
         return last;

@@ -55,7 +55,7 @@ final class StreamFold {
         RUNNING,
         /**
          * The cycle has given up its turn, to wait for an fsync that young streams share. It still publishes that slice
-         * afterwards, but folds no further one.
+         * afterwards, but folds no further one. A stream in a {@link JointFold} has this state too.
          */
         OUT_OF_TURN
     }
@@ -498,6 +498,13 @@ final class StreamFold {
     void giveUpTurn() {
         state = State.OUT_OF_TURN;
         endTurn();
+    }
+
+    /** Records that the stream's slice is part of a {@link JointFold}, and waits for that job's fsync. */
+    void joined(ArchiveAppender.Force force) {
+        state = State.OUT_OF_TURN;
+        isTurnOver = false;
+        forcing = force;
     }
 
     /** True if the archive exceeds its size limit, and has an older file that could be pruned. */

@@ -6,6 +6,7 @@ import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StripeId;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
@@ -68,6 +69,13 @@ public final class ManagedLiveLog implements LiveLogReader, LiveLogTrimmer, Live
             return Future.succeededFuture();
         }
         return trimmer.copySeam(stream, watermark);
+    }
+
+    @Override
+    public Future<Void> copySeams(Map<StreamId, Position> watermarks) {
+        return watermarks.keySet().stream().anyMatch(ManagedLiveLog::isAdopted)
+                ? LiveLogTrimmer.super.copySeams(watermarks)
+                : trimmer.copySeams(watermarks);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.tidemark.retention;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Folds;
 import dev.tidemark.stream.LiveStream;
@@ -10,20 +11,17 @@ import dev.tidemark.stream.StreamSnapshot;
 import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeSet;
 
 /**
  * One round over the streams that have changed or are due for a check. Requests the folds that are due, and schedules each stream's next check. So a round's
  * cost depends only on the work to do, however many streams there are. One thread.
  */
-final class RetentionRound {
+final class RetentionRound implements Folds.Outcomes {
     /** Longest time until a stream is checked again, because the wall clock may be set meanwhile. */
     static final long CHECK_MS_MAX = 30_000;
     /** Time until the next check of a stream whose fold has failed, and isn't to be tried again at once. */
@@ -55,15 +53,14 @@ final class RetentionRound {
     private int waiting;
 
     /** All that the round knows of a stream. */
-    private static final class Watch {
+    private final class Watch implements TimingWheel.Timed {
         final LiveStream stream;
+        final TimingWheel.Alarm alarm;
         /** True if a check of the stream is scheduled, and the time of that check. */
         boolean hasCheck;
 
         long checkAtNs;
 
-        /** Orders checks that have the same time. */
-        long checkNumber;
         /** True while the stream waits for the fold, and the time when the fold was asked. */
         boolean isAsked;
 
@@ -78,20 +75,33 @@ final class RetentionRound {
 
         Watch(LiveStream stream) {
             this.stream = stream;
+            alarm = wheel.add(this);
+        }
+
+        @Override
+        public long visit(long nowNs) {
+            if (hasCheck && checkAtNs - nowNs <= 0) {
+                hasCheck = false;
+                due.add(this);
+            }
+            return hasCheck ? checkAtNs - nowNs : TimingWheel.IDLE;
         }
     }
 
-    /** The streams that have a scheduled check, in the order of those times. */
-    private final NavigableSet<Watch> order = new TreeSet<>(
-            Comparator.comparingLong((Watch watch) -> watch.checkAtNs).thenComparingLong(watch -> watch.checkNumber));
+    private final TimingWheel wheel;
 
-    private long checks;
+    /** The streams whose time has come in this round. */
+    private final List<Watch> due = new ArrayList<>();
+
+    /** The young streams that this round has found due, which are folded jointly. */
+    private final List<LiveStream> young = new ArrayList<>();
 
     /** @param folds completes futures on the round's own thread */
     RetentionRound(Folds folds, FoldSchedule schedule, Clock clock) {
         this.folds = folds;
         this.schedule = schedule;
         this.clock = clock;
+        wheel = new TimingWheel(clock.monotonicNs());
     }
 
     /** Schedules a stream's check for {@code delayMs} from now, replacing any scheduled one. */
@@ -104,32 +114,14 @@ final class RetentionRound {
     }
 
     private void checkIn(Watch watch, long delayMs) {
-        long atNs = clock.monotonicNs() + delayMs * 1_000_000;
-        if (watch.hasCheck) {
-            order.remove(watch);
-        }
         watch.hasCheck = true;
-        watch.checkAtNs = atNs;
-        watch.checkNumber = checks++;
-        order.add(watch);
-    }
-
-    /** Removes and returns the streams whose time has come. */
-    private List<Watch> due() {
-        List<Watch> due = new ArrayList<>();
-        long nowNs = clock.monotonicNs();
-        while (!order.isEmpty() && order.first().checkAtNs <= nowNs) {
-            Watch next = order.first();
-            order.remove(next);
-            next.hasCheck = false;
-            due.add(next);
-        }
-        return due;
+        watch.checkAtNs = clock.monotonicNs() + delayMs * 1_000_000;
+        watch.alarm.wakeIn(delayMs * 1_000_000);
     }
 
     /** Number of streams that will be checked, even if nothing changes in them. */
     int scheduledChecks() {
-        return order.size();
+        return (int) watches.values().stream().filter(watch -> watch.hasCheck).count();
     }
 
     /**
@@ -140,9 +132,15 @@ final class RetentionRound {
      */
     @CanIgnoreReturnValue
     boolean run(Collection<LiveStream> changed) {
-        Collection<Watch> due = due();
+        due.clear();
+        wheel.advance(clock.monotonicNs());
         due.forEach(watch -> visit(watch, true));
         changed.forEach(stream -> visit(watch(stream), false));
+        if (!young.isEmpty()) {
+            List<LiveStream> all = List.copyOf(young);
+            young.clear();
+            folds.foldJointly(all, this);
+        }
         backlog =
                 new Backlog(asked.size(), asked.isEmpty() ? 0 : asked.iterator().next().askedNs);
         return !due.isEmpty() || !changed.isEmpty();
@@ -163,6 +161,7 @@ final class RetentionRound {
         check(watch, timeHasCome);
         if (!watch.hasCheck && !watch.isAsked && watch.oldestMs == Long.MAX_VALUE) {
             watches.remove(watch.stream);
+            watch.alarm.cancel();
         }
     }
 
@@ -195,15 +194,12 @@ final class RetentionRound {
             watch.isAsked = true;
             watch.askedNs = clock.monotonicNs();
             asked.add(watch);
-            long lastOrdinal = memory.lastOrdinal();
             watch.isUrgent = open && schedule.foldsAtOnce();
-            Future<?> fold = watch.isUrgent ? folds.foldAll(stream) : folds.fold(stream);
-            fold.onComplete(ended -> {
-                watch.isAsked = false;
-                asked.remove(watch);
-                long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_CHECK_MS : 0;
-                checkIn(watch, ended.succeeded() ? nextMs : BACKOFF_CHECK_MS);
-            });
+            if (open && !watch.isUrgent && watch.oldestMs < Long.MAX_VALUE && stream.isYoung()) {
+                young.add(stream);
+            } else {
+                foldAlone(watch);
+            }
         } else if (open) {
             long nextMs = schedule.nextCheckMs(stream, memory, status);
             long inMs = Math.min(leftMs, nextMs == Long.MAX_VALUE ? nextMs : nextMs - clock.wallMs());
@@ -213,7 +209,34 @@ final class RetentionRound {
         }
     }
 
-    /** Schedules a check, unless an earlier one is scheduled. Otherwise each append to a busy stream would change {@link #order}. */
+    private void foldAlone(Watch watch) {
+        LiveStream stream = watch.stream;
+        FoldStatus status = folds.status(stream);
+        long lastOrdinal = stream.snapshot().lastOrdinal();
+        Future<?> fold = watch.isUrgent ? folds.foldAll(stream) : folds.fold(stream);
+        fold.onComplete(ended -> {
+            long nextMs = wasInVain(stream, status, lastOrdinal) ? IN_VAIN_CHECK_MS : 0;
+            foldEnded(watch, ended.succeeded() ? nextMs : BACKOFF_CHECK_MS);
+        });
+    }
+
+    private void foldEnded(Watch watch, long nextCheckMs) {
+        watch.isAsked = false;
+        asked.remove(watch);
+        checkIn(watch, nextCheckMs);
+    }
+
+    @Override
+    public void ended(List<LiveStream> streams) {
+        streams.forEach(stream -> foldEnded(watch(stream), 0));
+    }
+
+    @Override
+    public void left(List<LiveStream> streams) {
+        streams.forEach(stream -> foldAlone(watch(stream)));
+    }
+
+    /** Schedules a check, unless an earlier one is scheduled. */
     private void checkWithin(Watch watch, long delayMs) {
         if (!watch.hasCheck || watch.checkAtNs - clock.monotonicNs() > (delayMs + 1) * 1_000_000) {
             checkIn(watch, delayMs);

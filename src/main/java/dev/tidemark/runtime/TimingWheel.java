@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The deadlines of many connections. A tick visits only those that are due. A visit may come early, so the visited object checks its own
+ * The deadlines of many connections or streams. A tick visits only those that are due. A visit may come early, so the visited object checks its own
  * timestamps, and a deadline that moves to a later time needs no call. Owned by one event loop.
  *
  * <p>A slot is a set of numbers, because each reference that is stored into an old object lengthens the collector's next pause.
@@ -103,6 +103,11 @@ public final class TimingWheel {
             within(1);
         }
 
+        /** Requests a visit after a wait, unless an earlier one is due. */
+        public void wakeIn(long waitNs) {
+            within(Math.max(1, Math.min(SLOTS - 1, (waitNs - 1) / TICK_NS + 1)));
+        }
+
         /** Ends the visits for good, and releases the object. */
         public void cancel() {
             if (timed != null) {
@@ -128,12 +133,12 @@ public final class TimingWheel {
             try {
                 waitNs = Objects.requireNonNull(timed).visit(nowNs);
             } catch (RuntimeException e) {
-                LOG.error("checking the deadlines of a connection failed", e);
+                LOG.error("checking deadlines failed", e);
             }
             if (waitNs == DONE) {
                 cancel();
             } else {
-                within(Math.max(1, Math.min(SLOTS - 1, (waitNs - 1) / TICK_NS + 1)));
+                wakeIn(waitNs);
             }
         }
     }

@@ -41,7 +41,11 @@ public final class ArchiveTotals {
     /** The range of the archive that must be read to restore the requests of producers. */
     public final ProducerBounds producers = new ProducerBounds();
 
-    private final Map<Integer, Counter> stripes = new TreeMap<>();
+    /** Stripe 0, which is the only one of most streams. Null if it was never counted. */
+    private @Nullable Counter first;
+
+    /** The other stripes; null if none was counted. */
+    private @Nullable Map<Integer, Counter> others;
 
     /**
      * The counts of one stripe. A {@link StripeCount} is immutable, so adding each event to one would allocate an
@@ -74,7 +78,7 @@ public final class ArchiveTotals {
     }
 
     public StripeCount of(int stripe) {
-        Counter counter = stripes.get(stripe);
+        Counter counter = stripe == 0 ? first : others == null ? null : others.get(stripe);
         return counter == null ? StripeCount.NONE : counter.now();
     }
 
@@ -93,14 +97,23 @@ public final class ArchiveTotals {
         copy.fileBefore = fileBefore;
         copy.sinceWaypoint = sinceWaypoint;
         copy.producers.set(producers.from(), producers.through());
-        stripes.forEach((stripe, counter) -> copy.counter(stripe).before = counter.now());
+        if (first != null) {
+            copy.counter(0).before = first.now();
+        }
+        if (others != null) {
+            others.forEach((stripe, counter) -> copy.counter(stripe).before = counter.now());
+        }
         return copy;
     }
 
     /** The counts of each stripe. */
     public Map<Integer, StripeCount> stripes() {
-        Map<Integer, StripeCount> counts = new TreeMap<>();
-        stripes.forEach((stripe, counter) -> counts.put(stripe, counter.now()));
+        Map<Integer, StripeCount> ofFirst = first == null ? Map.of() : Map.of(0, first.now());
+        if (others == null) {
+            return ofFirst;
+        }
+        Map<Integer, StripeCount> counts = new TreeMap<>(ofFirst);
+        others.forEach((stripe, counter) -> counts.put(stripe, counter.now()));
         return counts;
     }
 
@@ -111,12 +124,18 @@ public final class ArchiveTotals {
 
     /** Replaces the counts of all stripes. */
     public void take(Map<Integer, StripeCount> counts) {
-        stripes.clear();
+        first = null;
+        others = null;
         counts.forEach((stripe, count) -> counter(stripe).before = count);
     }
 
     private Counter counter(int stripe) {
-        return stripes.computeIfAbsent(stripe, s -> new Counter());
+        if (stripe == 0) {
+            first = first == null ? new Counter() : first;
+            return first;
+        }
+        others = others == null ? new TreeMap<>() : others;
+        return others.computeIfAbsent(stripe, s -> new Counter());
     }
 
     /** Goes on to a new file. */

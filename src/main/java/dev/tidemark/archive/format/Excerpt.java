@@ -308,21 +308,24 @@ public final class Excerpt {
         int stripes = intAt(bytes, ExcerptCodec.WAYPOINT_BYTES - 4);
         int countsAt = ExcerptCodec.WAYPOINT_BYTES + 12 * stripes + ExcerptCodec.BOUNDS_BYTES;
         boolean counted = length >= countsAt + ExcerptCodec.COUNT_BYTES * stripes;
-        Map<Integer, StripeCount> counts = new TreeMap<>();
+        Map<Integer, StripeCount> counts = Map.of();
         for (int i = 0; i < stripes; i++) {
             int ordinal = ExcerptCodec.WAYPOINT_BYTES + 12 * i;
-            int count = countsAt + ExcerptCodec.COUNT_BYTES * i;
+            int at = countsAt + ExcerptCodec.COUNT_BYTES * i;
             long last = longAt(bytes, ordinal + 4);
-            counts.put(
-                    intAt(bytes, ordinal),
-                    counted
-                            ? new StripeCount(
-                                    last,
-                                    longAt(bytes, count),
-                                    longAt(bytes, count + 8),
-                                    longAt(bytes, count + 16),
-                                    longAt(bytes, count + 24))
-                            : StripeCount.uncounted(last));
+            StripeCount count = counted
+                    ? new StripeCount(
+                            last,
+                            longAt(bytes, at),
+                            longAt(bytes, at + 8),
+                            longAt(bytes, at + 16),
+                            longAt(bytes, at + 24))
+                    : StripeCount.uncounted(last);
+            if (stripes == 1) {
+                return Map.of(intAt(bytes, ordinal), count);
+            }
+            counts = i == 0 ? new TreeMap<>() : counts;
+            counts.put(intAt(bytes, ordinal), count);
         }
         return counts;
     }

@@ -82,7 +82,18 @@ public final class BinaryFields {
 
     @CanIgnoreReturnValue
     public BinaryFields text(String text) {
-        return bytes(text.getBytes(StandardCharsets.UTF_8));
+        int length = text.length();
+        int before = size;
+        number(length).makeRoom(length);
+        for (int i = 0; i < length; i++) {
+            char next = text.charAt(i);
+            if (next >= 0x80) {
+                size = before;
+                return bytes(text.getBytes(StandardCharsets.UTF_8));
+            }
+            out[size++] = (byte) next;
+        }
+        return this;
     }
 
     public byte[] end() {

@@ -71,7 +71,7 @@ record Change(
         Function<@Nullable EntryHeader, @Nullable EntryHeader> unchanged = header -> {
             Summary.Parts now = header == null || header.kind() != EntryHeader.Kind.STREAM
                     ? null
-                    : Summary.decode(header.summary()).parts();
+                    : header.decoded().parts();
             return now != null && now.body() == joined.body() && now.covered() == joined.covered() ? header : null;
         };
         byte[] body = blanked(row, excerpts);
@@ -96,7 +96,7 @@ record Change(
             if (header == null || header.kind() != EntryHeader.Kind.STREAM) {
                 throw Problem.noStream(new StreamName(row.name));
             }
-            return header.with(next.apply(Summary.decode(header.summary())));
+            return header.with(next.apply(header.decoded()));
         };
     }
 

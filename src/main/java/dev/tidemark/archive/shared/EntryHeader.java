@@ -9,6 +9,7 @@ import dev.tidemark.event.id.StreamName;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *     attributes, so that many streams can share those
  * @param attributes see {@link RecordText#attributes}
  * @param keyState the saved state of an adopted stream's key; empty if there is none
- * @param summary see {@link Summary#encode}
- * @param source the object from which {@code summary} was encoded; null if only the bytes are at hand
+ * @param encoded see {@link Summary#encode}; null if only {@code source} is at hand
+ * @param source the summary as an object; null if only the bytes are at hand
  */
 @SuppressWarnings("ArrayRecordComponent") // nobody compares headers
 record EntryHeader(
@@ -41,7 +42,7 @@ record EntryHeader(
         long lifeFromMs,
         String attributes,
         String keyState,
-        byte[] summary,
+        byte @Nullable [] encoded,
         @Nullable Summary source) {
 
     /** The kinds of entries. A kind is stored as its position in this list, so a new kind must come last. */
@@ -81,7 +82,19 @@ record EntryHeader(
 
     /** The summary as an object. */
     Summary decoded() {
-        return source == null ? Summary.decode(summary) : source;
+        return source == null ? Summary.decode(summary()) : source;
+    }
+
+    /** The summary as it is stored. */
+    byte[] summary() {
+        return encoded == null ? Objects.requireNonNull(source).encode() : encoded;
+    }
+
+    /** This header with its summary encoded, once no further change follows. */
+    EntryHeader settled() {
+        return encoded != null
+                ? this
+                : new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, summary(), source);
     }
 
     /** The header of an entry that belongs to no stream. */
@@ -131,15 +144,16 @@ record EntryHeader(
                 life == null ? 0 : life.fromMs(),
                 RecordText.attributes(shareable),
                 keyState,
-                summary);
+                encoded,
+                source);
     }
 
     EntryHeader with(Summary next) {
-        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, next.encode(), next);
+        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, keyState, null, next);
     }
 
     EntryHeader withKeyState(String next) {
-        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, next, summary);
+        return new EntryHeader(kind, name, generation, timeMs, lifeFromMs, attributes, next, encoded, source);
     }
 
     /** The header that marks this stream as deleted. */
@@ -196,7 +210,7 @@ record EntryHeader(
                 + attributes.length()
                 + keyState.length()
                 + (source == null
-                        ? Summary.bodyBytesOf(summary)
+                        ? Summary.bodyBytesOf(summary())
                         : source.parts().bodyBytes());
     }
 
@@ -214,7 +228,7 @@ record EntryHeader(
                 .text(name)
                 .number(generation)
                 .number(timeMs);
-        to.number(lifeFromMs).text(attributes).text(keyState).bytes(summary);
+        to.number(lifeFromMs).text(attributes).text(keyState).bytes(summary());
         to.enclose().raw(excerpts, excerpts.length);
     }
 

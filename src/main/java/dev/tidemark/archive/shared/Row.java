@@ -46,7 +46,15 @@ final class Row {
     /** The header that one state of this row stands for. */
     EntryHeader head(RowState at) {
         return new EntryHeader(
-                at.kind(), name, generation, createdMs, at.lifeFromMs(), at.attributes(), at.keyState(), at.encoded());
+                at.kind(),
+                name,
+                generation,
+                createdMs,
+                at.lifeFromMs(),
+                at.attributes(),
+                at.keyState(),
+                at.encoded(),
+                at.decoded());
     }
 
     EntryHeader.Kind kind() {

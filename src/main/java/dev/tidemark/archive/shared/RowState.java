@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param keyState the saved state of an adopted stream's Redis key; empty if there is none
  * @param lifeFromMs the time from which the stream's lifetime counts
  * @param encoded the encoded {@link Summary}; a new array after each entry and each loss
+ * @param decoded that summary as an object while the stream is in use, so that a fold decodes nothing; else null
  * @param pieces the entry numbers of the pieces, ascending
  * @param watermark the W that readers had seen before the newest parts turned out to be unreadable. The summary's
  *     end goes back then, but W must not. Null unless that has happened while the stream is in use
@@ -38,6 +39,7 @@ record RowState(
         String keyState,
         long lifeFromMs,
         byte[] encoded,
+        @Nullable Summary decoded,
         long[] pieces,
         @Nullable Position watermark,
         @Nullable Position copiedBefore,
@@ -81,7 +83,7 @@ record RowState(
 
     /** The state of a new row, until {@link #withEntry} applies its first header. */
     static RowState before(EntryHeader first) {
-        return new RowState(0, "", "", 0, first.summary(), NO_PIECES, null, null, 0);
+        return new RowState(0, "", "", 0, first.summary(), null, NO_PIECES, null, null, 0);
     }
 
     boolean is(Mark mark) {
@@ -133,7 +135,7 @@ record RowState(
     }
 
     Summary summary() {
-        return Summary.decode(encoded);
+        return decoded == null ? Summary.decode(encoded) : decoded;
     }
 
     @Nullable
@@ -168,8 +170,18 @@ record RowState(
     // ---- the next state
 
     RowState with(Mark mark, boolean is) {
+        Summary kept = mark == Mark.CHECKED && !is ? null : decoded;
         return new RowState(
-                entry, attributes, keyState, lifeFromMs, encoded, pieces, watermark, copiedBefore, mark.set(marks, is));
+                entry,
+                attributes,
+                keyState,
+                lifeFromMs,
+                encoded,
+                kept,
+                pieces,
+                watermark,
+                copiedBefore,
+                mark.set(marks, is));
     }
 
     /**
@@ -195,6 +207,7 @@ record RowState(
                 header.keyState().isEmpty() ? "" : header.keyState(),
                 header.lifeFromMs(),
                 header.summary(),
+                is(Mark.CHECKED) ? next : null,
                 isBuried ? NO_PIECES : piecesOf(next.parts()),
                 watermark,
                 copied,
@@ -215,6 +228,7 @@ record RowState(
                 keyState,
                 lifeFromMs,
                 next.encode(),
+                null,
                 piecesOf(next.parts()),
                 keptWatermark,
                 copiedBefore,
@@ -224,7 +238,8 @@ record RowState(
     /** The state with the suspicion that events after the last one are lost, up to {@code through}. */
     RowState withSuspectedLoss(Position through) {
         byte[] next = summary().withSuspectedLoss(through).encode();
-        return new RowState(entry, attributes, keyState, lifeFromMs, next, pieces, watermark, copiedBefore, marks);
+        return new RowState(
+                entry, attributes, keyState, lifeFromMs, next, null, pieces, watermark, copiedBefore, marks);
     }
 
     /**
@@ -235,7 +250,7 @@ record RowState(
         Position copied = entry <= copiedThrough ? null : copiedBefore;
         return summary().ordinalBeforeLoss() > 0
                 ? this
-                : new RowState(entry, attributes, keyState, lifeFromMs, encoded, pieces, null, copied, marks);
+                : new RowState(entry, attributes, keyState, lifeFromMs, encoded, null, pieces, null, copied, marks);
     }
 
     /**

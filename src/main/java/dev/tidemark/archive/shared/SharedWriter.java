@@ -70,13 +70,16 @@ final class SharedWriter {
     /** True while a worker has been asked to flush, and hasn't begun. */
     private final AtomicBoolean isFlushScheduled = new AtomicBoolean();
 
-    /** The folds that wait for the next round. Guarded by itself, like the next two fields. */
+    /** The folds that wait for the next round. Guarded by itself, like the next three fields. */
     private final Set<Change> folds = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private long foldBytes;
 
     /** True while a task is scheduled that will write {@link #folds}, and hasn't begun. */
     private boolean isRoundScheduled;
+
+    /** Completes when the present {@link #folds} are written. */
+    private ArchiveAppender.Force nextRound = newRound();
 
     /** Runs a round on a worker, after the pause in which folds gather. */
     volatile Executor rounds;
@@ -108,7 +111,9 @@ final class SharedWriter {
     ArchiveAppender.Force inNextRound(Change fold) {
         boolean isFull;
         boolean mustSchedule;
+        ArchiveAppender.Force round;
         synchronized (folds) {
+            round = nextRound;
             folds.add(fold);
             foldBytes += fold.bytes();
             isFull = foldBytes > FOLDS_BYTES_MAX;
@@ -126,7 +131,18 @@ final class SharedWriter {
         if (isFull) {
             writeFolds();
         }
-        return new ArchiveAppender.Force(fold.done(), () -> hurry(fold));
+        return new ArchiveAppender.Force(fold.done(), () -> hurry(fold), round);
+    }
+
+    private ArchiveAppender.Force newRound() {
+        CompletableFuture<Void> written = new CompletableFuture<>();
+        AtomicBoolean isHurried = new AtomicBoolean();
+        Runnable hurry = () -> {
+            if (!written.isDone() && isHurried.compareAndSet(false, true)) {
+                worker.execute(this::writeFolds);
+            }
+        };
+        return new ArchiveAppender.Force(written, hurry, null);
     }
 
     /** Writes a fold without waiting for the end of the pause. Does nothing if a round has taken the fold already. */
@@ -146,15 +162,22 @@ final class SharedWriter {
      */
     private void writeFolds() {
         List<Change> round;
+        CompletableFuture<Void> written;
         synchronized (folds) {
             round = new ArrayList<>(folds);
             folds.clear();
             foldBytes = 0;
+            written = nextRound.done();
+            nextRound = newRound();
         }
-        if (!round.isEmpty()) {
-            round.sort(Comparator.comparingLong(Change::generation));
-            waiting.addAll(round);
-            flush();
+        try {
+            if (!round.isEmpty()) {
+                round.sort(Comparator.comparingLong(Change::generation));
+                waiting.addAll(round);
+                flush();
+            }
+        } finally {
+            written.complete(null);
         }
     }
 
@@ -339,6 +362,7 @@ final class SharedWriter {
                         headers.get(i)
                                 .with(summary.with(sources.get(i).placement().in(first + i, summary.parts()))));
             }
+            headers.set(i, headers.get(i).settled());
             contents.add(excerpts == null ? NO_EXCERPTS : excerpts);
         }
         log.write(first, headers, contents);

@@ -18,6 +18,7 @@ import dev.tidemark.archive.format.RollRule;
 import dev.tidemark.archive.shared.RowState.Mark;
 import dev.tidemark.archive.store.ReaderLease;
 import dev.tidemark.archive.store.Splice;
+import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.StoredRequest;
 import dev.tidemark.event.chunk.Slice;
@@ -475,6 +476,13 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         }
         open();
         return readableThrough();
+    }
+
+    @Override
+    public boolean foldsJointly() {
+        return seen() != null
+                && queue.writesPieces()
+                && !ofFolder(folder -> folder instanceof StreamArchive files && files.hasNewHoles(), false);
     }
 
     @Override

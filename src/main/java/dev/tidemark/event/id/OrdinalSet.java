@@ -6,11 +6,15 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A set of ordinals of one stripe, most of them side by side. Not thread-safe. */
 public final class OrdinalSet {
-    /** First and last ordinal of each run; no two runs touch. */
-    private final TreeMap<Long, Long> runs = new TreeMap<>();
+    /** The end of the run that begins with 1; 0 if 1 isn't in the set. Most sets have no other run. */
+    private long through;
+
+    /** First and last ordinal of each other run; no two runs touch. Null until there is one. */
+    private @Nullable TreeMap<Long, Long> runs;
 
     private long count;
 
@@ -23,11 +27,17 @@ public final class OrdinalSet {
 
     /** The set of all ordinals from 1 to {@code last}. */
     public static OrdinalSet through(long last) {
-        return of(last < 1 ? List.of() : List.of(new OrdinalRange(1, last)));
+        OrdinalSet set = new OrdinalSet();
+        set.through = Math.max(0, last);
+        set.count = set.through;
+        return set;
     }
 
     public OrdinalSet copy() {
-        return of(ranges());
+        OrdinalSet copy = through(through);
+        copy.runs = runs == null || runs.isEmpty() ? null : new TreeMap<>(runs);
+        copy.count = count;
+        return copy;
     }
 
     public long count() {
@@ -36,12 +46,17 @@ public final class OrdinalSet {
 
     /** The end of the run that begins with 1; 0 if 1 isn't in the set. */
     public long through() {
-        return runs.getOrDefault(1L, 0L);
+        return through;
     }
 
     public boolean contains(long ordinal) {
-        Map.Entry<Long, Long> run = runs.floorEntry(ordinal);
-        return run != null && run.getValue() >= ordinal;
+        return ordinal >= 1 && endOfRunAt(ordinal) >= ordinal;
+    }
+
+    /** The end of the last run that begins at or below an ordinal; 0 if there is none. */
+    private long endOfRunAt(long ordinal) {
+        Map.Entry<Long, Long> run = runs == null ? null : runs.floorEntry(ordinal);
+        return run == null ? through : run.getValue();
     }
 
     /** Adds an ordinal; false if the set had it already. */
@@ -57,26 +72,41 @@ public final class OrdinalSet {
     public void add(OrdinalRange range) {
         long first = range.first();
         long last = range.last();
-        Map.Entry<Long, Long> run = runs.floorEntry(last + 1);
-        while (run != null && run.getValue() >= first - 1) {
+        while (runs != null) {
+            Map.Entry<Long, Long> run = runs.floorEntry(last + 1);
+            if (run == null || run.getValue() < first - 1) {
+                break;
+            }
             first = Math.min(first, run.getKey());
             last = Math.max(last, run.getValue());
             count -= run.getValue() - run.getKey() + 1;
             runs.remove(run.getKey());
-            run = runs.floorEntry(last + 1);
         }
-        runs.put(first, last);
-        count += last - first + 1;
+        if (first <= through + 1) {
+            count += Math.max(0, last - through);
+            through = Math.max(through, last);
+        } else {
+            runs = runs == null ? new TreeMap<>() : runs;
+            runs.put(first, last);
+            count += last - first + 1;
+        }
     }
 
     public void addAll(Collection<OrdinalRange> ranges) {
-        ranges.forEach(this::add);
+        if (!ranges.isEmpty()) {
+            ranges.forEach(this::add);
+        }
     }
 
     /** The runs in rising order; no two of them touch. */
     public List<OrdinalRange> ranges() {
-        List<OrdinalRange> ranges = new ArrayList<>(runs.size());
-        runs.forEach((first, last) -> ranges.add(new OrdinalRange(first, last)));
+        List<OrdinalRange> ranges = new ArrayList<>();
+        if (through > 0) {
+            ranges.add(new OrdinalRange(1, through));
+        }
+        if (runs != null) {
+            runs.forEach((first, last) -> ranges.add(new OrdinalRange(first, last)));
+        }
         return ranges;
     }
 
@@ -85,12 +115,12 @@ public final class OrdinalSet {
         List<OrdinalRange> missing = new ArrayList<>();
         long next = range.first();
         while (next <= range.last()) {
-            Map.Entry<Long, Long> run = runs.floorEntry(next);
-            if (run != null && run.getValue() >= next) {
-                next = run.getValue() + 1;
+            long known = endOfRunAt(next);
+            if (known >= next) {
+                next = known + 1;
                 continue;
             }
-            Long above = runs.higherKey(next);
+            Long above = runs == null ? null : runs.higherKey(next);
             long end = above == null ? range.last() : Math.min(range.last(), above - 1);
             missing.add(new OrdinalRange(next, end));
             next = end + 1;
@@ -100,11 +130,11 @@ public final class OrdinalSet {
 
     /** The ordinals from 1 to {@code last} that aren't here, in order. */
     public List<OrdinalRange> missingThrough(long last) {
-        return last < 1 ? List.of() : missing(new OrdinalRange(1, last));
+        return last <= through ? List.of() : missing(new OrdinalRange(1, last));
     }
 
     @Override
     public String toString() {
-        return runs.toString();
+        return ranges().toString();
     }
 }

@@ -293,10 +293,20 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<Void> copySeam(StreamId stream, Position watermark) {
-        return send(Request.cmd(Command.SET)
-                        .arg(keys.archived(stream.name()))
-                        .arg(LiveLogKeys.seamText(stream, watermark)))
-                .mapEmpty();
+        return send(setSeam(stream, watermark)).mapEmpty();
+    }
+
+    @Override
+    public Future<Void> copySeams(Map<StreamId, Position> watermarks) {
+        return use(redis -> {
+            List<Future<?>> responses = new ArrayList<>(watermarks.size());
+            watermarks.forEach((stream, watermark) -> responses.add(redis.link.send(setSeam(stream, watermark))));
+            return Future.join(responses).mapEmpty();
+        });
+    }
+
+    private Request setSeam(StreamId stream, Position watermark) {
+        return Request.cmd(Command.SET).arg(keys.archived(stream.name())).arg(LiveLogKeys.seamText(stream, watermark));
     }
 
     @Override
