@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 
 /**
  * Removes outdated entries and deleted streams from the shared queue. It begins a new file, writes each stream there
@@ -40,6 +41,9 @@ final class Compaction {
 
     /** Limit for the excerpts that one step loads. */
     static final long STEP_BYTES = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / HEAP_PART);
+
+    /** Bytes of new bodies that are written together. The log keeps a buffer of that size, and folds wait only briefly. */
+    private static final int WRITE_BYTES = 512 << 10;
 
     private enum State {
         /** Finds the streams that have entries in the files to be removed next. */
@@ -112,6 +116,11 @@ final class Compaction {
         queue.writer().writeAhead(List.of(Change.of(EntryHeader.of(EntryHeader.Kind.MARK))));
         // Reset the counts that made this compaction due: the bytes written, and the time of the first removal.
         queue.rows.resetCompactionCounts();
+    }
+
+    /** True between two steps that write streams. */
+    boolean isCopying() {
+        return state == State.COPYING && copied > 0;
     }
 
     boolean isDone() {
@@ -216,8 +225,19 @@ final class Compaction {
                 .sorted()
                 .toArray());
         List<Change> changes = new ArrayList<>();
-        some.forEach((row, recent) -> changes.add(rewriteOf(queue, row, recent, excerpts)));
-        // Write and fsync the changes now, ahead of the folds that wait.
+        long bytes = 0;
+        for (Map.Entry<Row, RecentPart> one : some.entrySet()) {
+            Change change = rewriteOf(queue, one.getKey(), one.getValue(), excerpts);
+            LongStream.of(one.getValue().entries()).forEach(excerpts::remove);
+            changes.add(change);
+            bytes += change.bytes();
+            if (bytes >= WRITE_BYTES) {
+                // Write and fsync the changes now, ahead of the folds that wait.
+                queue.writer().writeAhead(changes);
+                changes.clear();
+                bytes = 0;
+            }
+        }
         queue.writer().writeAhead(changes);
         // A change may have written nothing. For example, rewriteOf() finds all of a stream's entries unreadable, and
         // the row drops its body and pieces. The prepared join then no longer matches the row, and is discarded, so the

@@ -55,6 +55,9 @@ public final class QueueUpkeep {
     /** The running compaction. Used only by the thread that calls {@link #tend}. */
     private @Nullable Compaction compaction;
 
+    /** True if the running compaction only saves space, and so pauses after each step. */
+    private boolean isUnhurried;
+
     private final CompactionPace pace;
     /** Wall-clock time of the last check for a due compaction. */
     private long checkedMs;
@@ -231,6 +234,7 @@ public final class QueueUpkeep {
         if (!erases && !halfOutdated && !makesRoom && !needsCompaction) {
             return false;
         }
+        isUnhurried = !erases && !makesRoom && !needsCompaction;
         compaction = new Compaction(queue);
         pace.began(wallMs.getAsLong(), rows.liveBytes);
         compactions++;
@@ -275,6 +279,7 @@ public final class QueueUpkeep {
                 needsCompaction = true;
             }
         }
-        return more;
+        boolean mayPause = isUnhurried && !needsCompaction && spareBytes >= SHORT_BYTES && running.isCopying();
+        return more && !mayPause;
     }
 }

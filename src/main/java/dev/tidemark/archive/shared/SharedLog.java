@@ -32,6 +32,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +70,9 @@ final class SharedLog {
     /** Number of newest entries that are compared to decide if the tier's copy comes from this queue. */
     static final int COMPARED_ENTRIES = 256;
 
+    /** Maximum size of {@link #unindexed}. */
+    private static final int UNINDEXED_MAX = 2 * SharedWriter.ROUND_ENTRIES;
+
     // Larger buffers than these are dropped after their write.
     private static final int ENTRY_BYTES_KEPT = 64 << 10;
     private static final long SLAB_BYTES_KEPT =
@@ -104,6 +108,11 @@ final class SharedLog {
      * written. From then on this field is 80, and {@link #mayLack} reports each entry up to 80.
      */
     private volatile long lostThrough;
+    /** The headers of the entries after {@link #unindexedAfter}, so that the index needn't read them back. */
+    private final Deque<Map.Entry<Long, EntryHeader>> unindexed = new ArrayDeque<>();
+
+    private long unindexedAfter;
+
     /** Null without a tier. */
     volatile @Nullable QueueCopy copy;
     /** Set whenever an entry has come from the copy, so that a compaction brings it back to the disk. */
@@ -405,25 +414,20 @@ final class SharedLog {
      */
     Map<Long, byte[]> excerpts(long[] rising) {
         Map<Long, byte[]> found = new HashMap<>();
-        // The queue's archive compresses many entries into one block. Each iteration reads the block with the next
-        // wanted entry, and takes all wanted entries from that block. The two limits of 1 end the read after one block.
-        for (int next = 0; next < rising.length; ) {
-            long first = rising[next];
-            List<PayloadRead.Payload> block = entries instanceof ArchiveCopy.Source files
-                    ? files.read(
-                            List::of, lease -> PayloadRead.of(lease, at(first).previous(), Position.MAX, 1, 1))
-                    : List.of();
-            int from = next;
-            for (PayloadRead.Payload entry : block) {
-                if (next < rising.length && entry.id().ms() == rising[next]) {
-                    byte[] excerpts = EntryHeader.skip(entry.bytes()) ? rest(entry.bytes()) : null;
-                    found.compute(rising[next++], (same, none) -> excerpts);
-                }
+        Consumer<PayloadRead.Payload> keep = entry -> {
+            if (EntryHeader.skip(entry.bytes())) {
+                found.put(entry.id().ms(), rest(entry.bytes()));
             }
+        };
+        for (int next = 0; next < rising.length; ) {
+            int from = next;
+            next = entries instanceof ArchiveCopy.Source files && rising[from] <= end()
+                    ? files.read(() -> from, lease -> PayloadRead.scan(lease, rising, from, keep))
+                    : from;
             // The fast read didn't deliver the entry, perhaps because of damage before it. Try an ordinary read. A null
             // result adds nothing to the map.
             if (next == from) {
-                found.compute(rising[next++], (same, none) -> excerptsWithGaps(first));
+                found.compute(rising[next++], (same, none) -> excerptsWithGaps(rising[from]));
             }
         }
         // Read the remaining entries from the tier, unless a compaction has removed them.
@@ -539,7 +543,16 @@ final class SharedLog {
         for (int i = 0; i < headers.size(); i++) {
             add(events, first + i, ++ordinal, headers.get(i), excerpts.get(i));
         }
+        boolean isInSeries = end == written && unindexed.size() + headers.size() <= UNINDEXED_MAX;
         force(entries, events);
+        if (isInSeries) {
+            unindexedAfter = unindexed.isEmpty() ? written : unindexedAfter;
+            for (int i = 0; i < headers.size(); i++) {
+                unindexed.add(Map.entry(first + i, headers.get(i)));
+            }
+        } else {
+            unindexed.clear();
+        }
         written = first + headers.size() - 1;
     }
 
@@ -565,13 +578,19 @@ final class SharedLog {
     }
 
     /**
-     * Reads the next page of entries that the index lacks, and appends their headers to the index.
+     * Appends the headers of the next page of entries to the index. Reads them from the entries unless memory has them.
      *
      * @return false if some of these entries can't be read
      */
     boolean extendIndex() {
         long done = index.verify().ms();
+        while (!unindexed.isEmpty() && unindexed.element().getKey() <= done) {
+            unindexedAfter = unindexed.remove().getKey();
+        }
         List<Map.Entry<Long, EntryHeader>> headers = new ArrayList<>();
+        if (done == unindexedAfter && end() == written) {
+            unindexed.stream().limit(PAGE_ENTRIES).forEach(headers::add);
+        }
         // A page may be empty because its range was pruned, so read on until there are headers.
         while (headers.isEmpty() && done < end()) {
             done = read(done, end(), (entry, header, excerpts) -> headers.add(Map.entry(entry, header)));
@@ -588,6 +607,9 @@ final class SharedLog {
             add(events, header.getKey(), ++ordinal, header.getValue(), NO_EXCERPTS);
         }
         force(index, events);
+        if (indexed() == written) {
+            unindexed.clear();
+        }
         return headers.stream().noneMatch(header -> header.getValue().kind() == EntryHeader.Kind.DOUBT);
     }
 

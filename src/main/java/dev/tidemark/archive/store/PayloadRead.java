@@ -10,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 public final class PayloadRead {
     /** The payload of an event. Its bytes must not be modified. */
     public record Payload(Position id, ByteBuffer bytes) {}
+
+    /** Greatest distance between two ids that {@link #scan} crosses by reading. */
+    private static final int SCANNED_MAX = 512;
 
     private PayloadRead() {}
 
@@ -71,6 +75,37 @@ public final class PayloadRead {
                 && reader.read(address.cycle(), address.index()) == Found.EXCERPT
                 && reader.excerpt().hasEvents();
         return isFound ? reader.excerpt() : null;
+    }
+
+    /**
+     * Reads many events in one pass over a file, and inflates only their blocks. Ends early at damage, at the file's end,
+     * or before an event that a search finds faster.
+     *
+     * @param risingMs the events' ids, whose sequences are 0
+     * @param to gets each payload that is found
+     * @return the index of the first id that wasn't found
+     */
+    public static int scan(ReaderLease lease, long[] risingMs, int from, Consumer<Payload> to) {
+        ExcerptAddress start = new ArchiveSearch(lease).firstAbove(new Position(risingMs[from], 0).previous(), true);
+        ExcerptReader reader = lease.reader();
+        long count = lease.count(lease.fileOf(start.cycle()));
+        int next = from;
+        for (long index = start.index(); index < count && reader.read(start.cycle(), index) == Found.EXCERPT; index++) {
+            Excerpt excerpt = reader.excerpt();
+            long lastMs = excerpt.key().ms();
+            if (excerpt.hasEvents() && lastMs >= risingMs[next]) {
+                for (Payload payload : of(excerpt)) {
+                    if (next < risingMs.length && payload.id().ms() == risingMs[next]) {
+                        to.accept(payload);
+                        next++;
+                    }
+                }
+            }
+            if (next == risingMs.length || risingMs[next] <= lastMs || risingMs[next] > lastMs + SCANNED_MAX) {
+                break;
+            }
+        }
+        return next;
     }
 
     /** All payloads of an excerpt that has events. */

@@ -34,6 +34,8 @@ public final class Splice {
     /** Slabs for {@link #waiting}. A compaction would otherwise grow a new one for each stream. */
     private static final Pool<byte[]> SLABS = new Pool<>(() -> new byte[64 << 10], dropped -> {});
 
+    private static final Pool<Excerpt> EXCERPTS = new Pool<>(Excerpt::new, dropped -> {});
+
     private final Generation generation;
     private final SmallArchive.Appender archive;
 
@@ -41,7 +43,7 @@ public final class Splice {
     private final Position start;
 
     /** The excerpt that {@link #add} has just read. The object is reused. */
-    private final Excerpt excerpt = new Excerpt();
+    private final Excerpt excerpt = EXCERPTS.take();
 
     /** True after {@link #forReaders}. */
     private boolean repeatsLosses;
@@ -77,16 +79,25 @@ public final class Splice {
 
     /** The totals before a part; null if the part has another form, or belongs to another stream. */
     public static @Nullable ArchiveTotals before(Generation generation, byte[] part) {
-        Excerpt first = new Excerpt();
-        if (SmallArchive.load(part, 0, first) == 0
-                || !first.isWaypoint()
-                || first.generation() != generation.number()) {
-            return null;
+        Excerpt first = EXCERPTS.take();
+        try {
+            if (SmallArchive.load(part, 0, first) == 0
+                    || !first.isWaypoint()
+                    || first.generation() != generation.number()) {
+                return null;
+            }
+            ArchiveTotals before = new ArchiveTotals();
+            before.read(first, 0);
+            before.cycle = first.cycle();
+            return before;
+        } finally {
+            giveBack(first);
         }
-        ArchiveTotals before = new ArchiveTotals();
-        before.read(first, 0);
-        before.cycle = first.cycle();
-        return before;
+    }
+
+    private static void giveBack(Excerpt used) {
+        used.trim();
+        EXCERPTS.giveBack(used);
     }
 
     /**
@@ -126,6 +137,7 @@ public final class Splice {
     /** Returns the result. Call this only once. */
     public SmallArchive end() {
         flush();
+        giveBack(excerpt);
         return archive.end();
     }
 

@@ -113,7 +113,7 @@ class QueueLimitsTest {
         assertTrue(scene.tend(ROOMY), "the index is far behind");
         scene.queue.upkeep().completeIndex();
         assertTrue(devices.stream().allMatch(device -> scene.queue.catalog().isSettled(device.id)));
-        assertEquals(3, forcesOf(scene::compact), "a mark and two steps");
+        assertEquals(4, forcesOf(scene::compact), "a mark, a step of two writes, and a second step");
         checkAfterRestart();
     }
 
