@@ -55,6 +55,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     private boolean heldBack;
 
     private long lastWriteNs;
+
+    /** The last heartbeat, unless events have followed it. */
+    private @Nullable Heartbeat heartbeat;
+
     private @Nullable Subscription subscription;
     /** The result of the search for the first events, until the hello has reported it. */
     private @Nullable FoundTail searched;
@@ -138,6 +142,9 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     @Override
     public void events(List<Slice> events) {
         if (!over) {
+            if (heartbeat != null) {
+                heartbeat = null;
+            }
             metrics.delivered.add(Slice.count(events));
             lastWriteNs = clock.monotonicNs();
             if (caughtUp && !events.isEmpty() && events.get(0).first().hasTime()) {
@@ -322,10 +329,10 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
         Subscription running = subscription;
         if (running != null && wantsHeartbeat.test(running)) {
             Cursor cursor = running.cursor();
-            JsonOut json = new JsonOut(768).ascii("{\"type\":\"heartbeat\",\"cursor\":\"" + cursor + "\",\"seam\":");
-            json.seam(running.seam()).ascii(",\"live\":\"" + (running.liveLogReachable() ? "ok" : "away") + "\"}");
-            send("heartbeat", json, cursor);
-            endIfFinished(running.seam().finish(), cursor.position());
+            Seam seam = running.seam();
+            heartbeat = Heartbeat.of(heartbeat, cursor, seam, running.liveLogReachable());
+            send("heartbeat", heartbeat.json(), cursor);
+            endIfFinished(seam.finish(), cursor.position());
         }
     }
 

@@ -14,7 +14,6 @@ import dev.tidemark.http.json.JsonOut;
 import dev.tidemark.runtime.TimingWheel;
 import dev.tidemark.runtime.VertxNetwork;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http.websocketx.Utf8FrameValidator;
@@ -162,8 +161,9 @@ final class WebSocketOutput implements ConnectionOutput {
         write(offersPing ? withPing(frameOf(message)) : frameOf(message));
     }
 
-    private static ByteBuf frameOf(JsonOut message) {
-        ByteBuf frame = Unpooled.buffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
+    private ByteBuf frameOf(JsonOut message) {
+        ByteBuf frame =
+                channel.alloc().ioBuffer((int) WebSocketFrames.bytes(message.length()) + WebSocketFrames.PING_BYTES);
         WebSocketFrames.writeTextHead(frame, message.length());
         return frame.writeBytes(message.array(), 0, message.length());
     }
@@ -282,7 +282,7 @@ final class WebSocketOutput implements ConnectionOutput {
         offersPing = mayPing;
         long waitNs = session.visit(nowNs);
         if (offersPing && nowNs - pingedNs >= pingNs) {
-            write(withPing(Unpooled.buffer(WebSocketFrames.PING_BYTES)));
+            write(withPing(channel.alloc().ioBuffer(WebSocketFrames.PING_BYTES)));
         }
         offersPing = false;
         if (mayPing && pongDue) {
