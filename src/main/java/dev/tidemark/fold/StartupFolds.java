@@ -121,6 +121,16 @@ public final class StartupFolds {
         if (stream.isDeleted() || isWritten(stream)) {
             return Future.succeededFuture();
         }
+        Position end = stream.wholeThrough();
+        FoldStatus.LiveLog seen = stream.liveLogAtOpening();
+        if (end != null && seen != null) {
+            // Redis has confirmed the stream's end for a follower, and needn't be asked again.
+            LiveLogState known = new LiveLogState(true, seen.events(), seen.first(), end, end, seen.bytes());
+            return ports.pause(1).map(later -> {
+                decide(stream, end, known);
+                return null;
+            });
+        }
         return seams.copiedSeam(stream.id())
                 .compose(seam -> reader.state(stream.id(), stream.stripes()).map(state -> {
                     decide(stream, seam, state);

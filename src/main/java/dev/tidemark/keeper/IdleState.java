@@ -152,6 +152,13 @@ public final class IdleState {
     /** See {@link KeeperStream#wholeThrough}. */
     volatile @Nullable Position wholeThrough;
 
+    /** True if the start has woken the stream, and only Redis must still confirm that it ends with {@link #last}. */
+    volatile boolean isEndUnconfirmed;
+
+    /** The question for that confirmation, while it is under way. On the keeper's event loop. */
+    @Nullable
+    Future<Void> confirmation;
+
     /**
      * The newest events of an idle stream, if a reader has fetched them lately; otherwise empty. {@link IdleTails}
      * writes.

@@ -366,6 +366,7 @@ public final class IdleStreams {
     public void foundAwake(StreamName name, boolean isRegistered) {
         KeeperStream stream = Objects.requireNonNull(find(name));
         // Redis may have newer events than the archive.
+        stream.idleState().isEndUnconfirmed = isRegistered && stream.wholeThrough() != null;
         stream.idleState().wholeThrough = null;
         State found = State.AWAKE;
         if (stream.idleState().state().lacksKeys()) {
@@ -384,6 +385,10 @@ public final class IdleStreams {
             }
         }
         wake(stream, found);
+    }
+
+    Future<Void> confirmEnd(KeeperStream stream) {
+        return directory.keepers.confirmEnd(stream);
     }
 
     /**

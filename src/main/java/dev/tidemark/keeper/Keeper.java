@@ -6,13 +6,17 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.keeper.memory.MemoryBudget;
 import dev.tidemark.keeper.memory.MemoryEviction;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
+import dev.tidemark.keeper.stripe.EndCheck;
 import dev.tidemark.keeper.stripe.ForeignEntryCheck;
 import dev.tidemark.keeper.stripe.KeeperFailure;
 import dev.tidemark.keeper.stripe.StripeKeeper;
 import dev.tidemark.keeper.stripe.StripeOwner;
+import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.runtime.Clock;
+import dev.tidemark.stream.FoldStatus;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -122,6 +126,7 @@ public final class Keeper {
             return there;
         }
         stream.idleState().wake(stream);
+        stream.idleState().isEndUnconfirmed = false;
         loop.memory.idleTails.drop(stream);
         StripeOwner fresh = stream.id().generation().isAdopted()
                 ? new AdoptedStripe(stream, this)
@@ -147,6 +152,43 @@ public final class Keeper {
         } else {
             owner.cacheTail(events);
         }
+    }
+
+    /** Asks Redis once for all callers whether an unopened stream ends with its archive. Never fails. */
+    Future<Void> confirmEnd(KeeperStream stream) {
+        IdleState idleState = stream.idleState();
+        if (idleState.confirmation != null) {
+            return idleState.confirmation;
+        }
+        StripeId id = stream.stripe(0);
+        StripeAppender appender = loop.appender();
+        if (!idleState.isEndUnconfirmed || appender == null || stream.isDeleted()) {
+            return Future.succeededFuture();
+        }
+        loop.counters.endAskedNs = loop.clock.monotonicNs();
+        Position last = idleState.last;
+        LastAcknowledged all = loop.reservation.acknowledged();
+        LastAcknowledged.Stripe acknowledged = all.of(id);
+        if (!EndCheck.fitsDirectory(
+                last, acknowledged, all.isExact(), stream.record().loss(0))) {
+            idleState.isEndUnconfirmed = false;
+            return Future.succeededFuture();
+        }
+        Promise<Void> ended = Promise.promise();
+        idleState.confirmation = ended.future();
+        appender.state(id).onComplete(key -> {
+            // An opening that has begun meanwhile has the last word.
+            if (key.succeeded() && idleState.isEndUnconfirmed && EndCheck.fitsLiveLog(last, key.result())) {
+                LiveLogState live = key.result();
+                stream.published(0).liveLogAtOpening =
+                        new FoldStatus.LiveLog(live.first(), live.length(), live.bytes(), acknowledged.ordinal());
+                idleState.wholeThrough = last;
+            }
+            idleState.isEndUnconfirmed = false;
+            idleState.confirmation = null;
+            ended.complete();
+        });
+        return ended.future();
     }
 
     /** Closes a stripe of a deleted stream. Completes when no command in flight to Redis could create the key again. */

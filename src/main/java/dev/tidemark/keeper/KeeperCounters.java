@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The metrics of a shard's keepers, counted since the start. Any thread. */
 public final class KeeperCounters {
@@ -87,4 +88,7 @@ public final class KeeperCounters {
                 .map(LastRefusal::why)
                 .collect(Collectors.joining(", "));
     }
+
+    /** Monotonic time of the last question for a stream's end; see {@link KeeperStream#confirmEnd}. Null if there was none. */
+    public volatile @Nullable Long endAskedNs;
 }

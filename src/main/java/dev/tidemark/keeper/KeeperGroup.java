@@ -226,6 +226,11 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
     }
 
     @Override
+    public Future<Void> confirmEnd(KeeperStream stream) {
+        return call(owner(stream, 0), keeper -> keeper.confirmEnd(stream));
+    }
+
+    @Override
     public Future<Position> seal(LiveStream stream) {
         return stream.open()
                 .compose(opened -> callAll(stream, (keeper, stripe) -> {

@@ -461,6 +461,11 @@ public final class KeeperStream implements LiveStream {
     }
 
     @Override
+    public @Nullable Future<Void> confirmEnd() {
+        return idleState.isEndUnconfirmed ? idleState.owner().confirmEnd(this) : null;
+    }
+
+    @Override
     public @Nullable Position standsInThrough() {
         KeeperLoop loop = stripes.get(0).loop;
         if (loop == null || loop.trouble().isEmpty()) {

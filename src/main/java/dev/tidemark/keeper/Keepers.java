@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
  * The calls of the {@link StreamDirectory} to a shard's keepers. Any thread; futures complete on the caller's context.
  */
 public interface Keepers {
+    /** See {@link KeeperStream#confirmEnd}. */
+    Future<Void> confirmEnd(KeeperStream stream);
+
     /** Opens the stream's stripes: each keeper reads its stripe's end from archive and Redis, and can then append. */
     Future<Void> open(KeeperStream stream);
 

@@ -53,8 +53,10 @@ final class ParkedWait {
     /** Waits until the subscription must run, but at most {@code waitMs}. With 0, only checks the present state. */
     Future<Quiet> run(long waitMs, long follower) {
         if (waitMs == 0) {
-            // Finding an unknown end would take I/O, for which there is no time.
-            return Future.succeededFuture(knowsEnd() ? compareWithEnd() : Quiet.NO);
+            Future<Void> confirmed = mayEndAtCursor() ? stream.confirmEnd() : null;
+            return confirmed == null
+                    ? Future.succeededFuture(compareIfKnown())
+                    : confirmed.map(asked -> compareIfKnown());
         }
         FollowerClaims.Claim claim = reads.followers.claim(stream, follower, waitMs);
         // Register before comparing: then each new event is either seen by the comparison or reported to the watcher.
@@ -77,12 +79,23 @@ final class ParkedWait {
         });
     }
 
+    /** An unknown end isn't searched, because that would take an opening. */
+    private Quiet compareIfKnown() {
+        return knowsEnd() ? compareWithEnd() : Quiet.NO;
+    }
+
+    private boolean mayEndAtCursor() {
+        return after == null || after.position().equals(reads.watermark(stream));
+    }
+
     /**
-     * True if the stream's newest event is known without I/O. An open stream has it in its snapshot. An idle stream is
+     * True if the stream's newest event is known without I/O. An open stream has it in its snapshot. A closed stream is
      * "whole" if opening it would find nothing beyond its archive, so the archive's end is the stream's end.
      */
     private boolean knowsEnd() {
-        return stream.isIdleAndWhole() || stream.snapshot().isOpen();
+        return stream.isIdleAndWhole()
+                || stream.wholeThrough() != null
+                || stream.snapshot().isOpen();
     }
 
     /** Called by the stream's keeper, on the keeper's thread, when the stream has new events or another change. */
@@ -120,7 +133,7 @@ final class ParkedWait {
             // memory, and its tail is the newest event.
             Seam seam = reads.mayPark(stream) ? reads.knownSeam(stream) : null;
             return seam != null && (after == null || after.equals(new Cursor(seam.generation(), seam.tail())))
-                    ? new Quiet(seam, stream.isIdle())
+                    ? new Quiet(seam, stream.isIdle() || stream.wholeThrough() != null)
                     : Quiet.NO;
         } catch (Problem | ArchiveException deleted) {
             // The stream was deleted meanwhile, and its archive is gone. The subscription will report that.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param seam the stream's status, or null. A parked subscription reads nothing, so it keeps this seam for the messages
  *     to its subscriber
- * @param isIdle true if the stream is idle now; always false without a seam
+ * @param isIdle true if the stream is idle now, or closed with a known end; always false without a seam
  */
 public record Quiet(@Nullable Seam seam, boolean isIdle) {
     /** The stream isn't known to be quiet, so the subscription must run. */

@@ -202,10 +202,18 @@ public interface LiveStream {
     }
 
     /**
-     * The newest event, if the stream was {@link #isIdleAndWhole} and hasn't been opened since; otherwise null. An
-     * opening that fails doesn't change this.
+     * The newest event, if the stream was {@link #isIdleAndWhole} or its end was confirmed, and it hasn't been opened
+     * since; otherwise null. An opening that fails doesn't change this.
      */
     default @Nullable Position wholeThrough() {
+        return null;
+    }
+
+    /**
+     * Tries to find {@link #wholeThrough} for a stream that the previous process had open, with one question to Redis and
+     * no opening. Null if there is nothing to try. Never fails, and completes on the caller's context.
+     */
+    default @Nullable Future<Void> confirmEnd() {
         return null;
     }
 

@@ -49,6 +49,12 @@ final class ArchiveSurvey implements StartupFolds.Ports {
     /** Delay before the events of killed processes are folded, so that the first clients' streams are opened first. */
     private static final long STARTUP_FOLDS_DELAY_MS = 2_000;
 
+    /** The survey waits until no follower has returned for so long, but only at the start. */
+    private static final long RETURNING_MS = 1_000;
+
+    private static final long RETURNING_MS_MAX = 30_000;
+
+    private final long beganNs;
     private final Storage.Dependencies dependencies;
     private final StreamStore store;
     private final Folds fold;
@@ -66,6 +72,7 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         this.fold = fold;
         this.retention = retention;
         archives = dependencies.opened().archive();
+        beganNs = dependencies.clock().monotonicNs();
     }
 
     void begin(StreamDirectory directory) {
@@ -121,6 +128,9 @@ final class ArchiveSurvey implements StartupFolds.Ports {
         if (left.isEmpty() || isStopping()) {
             return Future.succeededFuture();
         }
+        if (areFollowersReturning()) {
+            return dependencies.vertx().timer(RETURNING_MS).compose(passed -> survey(left));
+        }
         List<KeeperStream> some = Stream.generate(left::remove)
                 .limit(Math.min(left.size(), SURVEYED_AT_ONCE))
                 .toList();
@@ -129,6 +139,15 @@ final class ArchiveSurvey implements StartupFolds.Ports {
                 .onWorker(() -> some.forEach(this::check))
                 .compose(checked -> dependencies.vertx().timer(SURVEY_PAUSE_MS))
                 .compose(passed -> survey(left));
+    }
+
+    /** True while a crowd of followers reconnects after the start, and needs the cores. */
+    private boolean areFollowersReturning() {
+        long nowNs = dependencies.clock().monotonicNs();
+        Long askedNs = dependencies.keepers().counters.endAskedNs;
+        return askedNs != null
+                && nowNs - askedNs < RETURNING_MS * 1_000_000
+                && nowNs - beganNs < RETURNING_MS_MAX * 1_000_000;
     }
 
     private Future<?> surveyIdle(StreamDirectory directory, Iterator<StreamId> left) {

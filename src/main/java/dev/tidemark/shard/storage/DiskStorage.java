@@ -464,8 +464,13 @@ public class DiskStorage implements Storage {
             // streams are awake.
             return dependencies.options().measured().stream()
                             .noneMatch(stream.name().value()::startsWith)
-                    && (fold.status(stream).firstLive().equals(Position.ZERO)
-                            || young.idle().isCrowded());
+                    && (!hasFoldedEntries(stream) || young.idle().isCrowded());
+        }
+
+        private boolean hasFoldedEntries(KeeperStream stream) {
+            // A confirmed end is an entry in Redis.
+            return !fold.status(stream).firstLive().equals(Position.ZERO)
+                    || (stream.wholeThrough() != null && stream.liveLogAtOpening() != null);
         }
 
         @Override
