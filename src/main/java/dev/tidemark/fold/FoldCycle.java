@@ -175,9 +175,7 @@ final class FoldCycle {
         Position target = memory.sealedThrough();
         List<Slice> slices =
                 cut(fold, memory.after(fold.archivedThrough(), Limits.SLICE_EVENTS_MAX, JOINT_BYTES_MAX), target);
-        if (slices.isEmpty()
-                || !Slice.through(memory.after(slices.get(slices.size() - 1).last(), 1, 1), target)
-                        .isEmpty()) {
+        if (slices.isEmpty() || hasMore(memory, slices.get(slices.size() - 1).last(), target)) {
             return null;
         }
         SliceCheck check = new SliceCheck(fold, slices, List.of());
@@ -187,6 +185,11 @@ final class FoldCycle {
         append(fold, slices, check.last());
         fold.producers().appended(slices, clock.wallMs());
         return check;
+    }
+
+    private static boolean hasMore(StreamSnapshot memory, Position after, Position through) {
+        return after.isBefore(memory.tail())
+                && !Slice.through(memory.after(after, 1, 1), through).isEmpty();
     }
 
     private Future<Void> loadLiveLog(StreamFold fold) {

@@ -6,6 +6,8 @@ import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Gap;
 import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.event.id.Position;
+import dev.tidemark.event.settings.StreamSettings;
+import dev.tidemark.event.settings.Units;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Loss;
@@ -317,6 +319,9 @@ final class StreamFold {
         long left = Slice.count(slices);
         foldedEvents += left;
         long bytes = 0;
+        StreamSettings settings = stream.settings();
+        boolean isRoomy = settings.liveMaxBytes() == Units.NONE && settings.liveMaxEvents() > settings.tailCapacity();
+        int sharedMax = isRoomy && stream.isYoung() ? SPAN_EVENTS : 0;
         for (Slice slice : slices) {
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
@@ -326,7 +331,7 @@ final class StreamFold {
                 // come, so archivedOrdinal - left is the number of ordinals up to this event: 98, if the slice ends
                 // with 100 and 2 are left.
                 if (left % SPAN_EVENTS == 0 || i == chunk.count() - 1) {
-                    spans.add(chunk.position(i), archivedOrdinal - left, bytes);
+                    spans.extend(chunk.position(i), archivedOrdinal - left, bytes, sharedMax);
                     bytes = 0;
                 }
             }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * it reads back from Redis become one span for each read. If there are too many spans, {@link #halve} merges
  * neighbours.
  *
- * <p>Each event of a slow stream is its own span. To save memory, all spans share one array, in which a <i>row</i> is
+ * <p>A slow stream's small slices share a span, unless its live log has a tight limit. To save memory, all spans share one array, in which a <i>row</i> is
  * the four numbers of one span.
  */
 final class TrimIndex {
@@ -43,6 +43,17 @@ final class TrimIndex {
         if (size > SPANS_MAX) {
             halve();
         }
+    }
+
+    /** Like {@link #add}, but extends the newest span if that then has at most {@code eventsMax} events. */
+    void extend(Position last, long lastOrdinal, long payloadBytes, int eventsMax) {
+        if (size < 2 || lastOrdinal - at(size - 2, ORDINAL) > eventsMax) {
+            add(last, lastOrdinal, payloadBytes);
+            return;
+        }
+        long before = at(--size, BYTES);
+        bytes -= before;
+        insert(size, last, lastOrdinal, before + payloadBytes);
     }
 
     /** Adds events before the oldest span. */

@@ -141,11 +141,12 @@ final class AppendRoute {
     @CanIgnoreReturnValue
     static JsonOut write(AppendResult result, boolean withIds, JsonOut json) {
         List<EventId> ids = result.ids();
+        byte[] cursor = result.cursor().bytes();
         json.ascii("{\"stream\":").string(result.stream().value());
         json.ascii(",\"count\":").number(result.count());
         json.ascii(",\"first\":\"").id(ids.get(0));
         json.ascii("\",\"last\":\"").id(ids.get(ids.size() - 1));
-        json.ascii("\",\"cursor\":\"").ascii(result.cursor().toString());
+        json.ascii("\",\"cursor\":\"").raw(cursor, 0, cursor.length);
         json.ascii("\",\"duplicate\":").bool(result.duplicate());
         json.ascii(",\"ack\":").string(result.ack()).finished(result.finished());
         if (withIds && ids.size() == result.count()) {

@@ -19,6 +19,7 @@ import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.FollowerClaims;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Losses;
+import dev.tidemark.stream.StreamSnapshot;
 import dev.tidemark.stream.StripeSnapshot;
 import io.vertx.core.Future;
 import java.util.List;
@@ -50,7 +51,16 @@ public final class KeeperStream implements LiveStream {
      * thread reads it.
      */
     public static final class Stripe {
-        volatile StripeSnapshot snapshot = StripeSnapshot.COLD;
+        /** The stripe's snapshot, as that of a stream without other stripes. */
+        private volatile StreamSnapshot alone = StreamSnapshot.COLD;
+
+        StripeSnapshot snapshot() {
+            return alone.stripes().get(0);
+        }
+
+        private void publish(StripeSnapshot snapshot) {
+            alone = new StreamSnapshot(List.of(snapshot));
+        }
 
         /** The ordinals of refused appends that the archive doesn't account for yet. */
         public volatile List<OrdinalRange> voided = List.of();
@@ -313,7 +323,12 @@ public final class KeeperStream implements LiveStream {
 
     @Override
     public StripeSnapshot snapshot(int stripe) {
-        return stripes.get(stripe).snapshot;
+        return stripes.get(stripe).snapshot();
+    }
+
+    @Override
+    public StreamSnapshot snapshot() {
+        return stripes.size() == 1 ? stripes.get(0).alone : LiveStream.super.snapshot();
     }
 
     @Override
@@ -321,7 +336,7 @@ public final class KeeperStream implements LiveStream {
         if (deleted) {
             return Future.failedFuture(gone());
         }
-        return allStripes(stripe -> stripe.snapshot.isOpen()) ? Future.succeededFuture() : opener.apply(this);
+        return allStripes(stripe -> stripe.snapshot().isOpen()) ? Future.succeededFuture() : opener.apply(this);
     }
 
     /**
@@ -329,12 +344,13 @@ public final class KeeperStream implements LiveStream {
      * knows whether the stripe's last appends are stored, or whether Redis has lost events.
      */
     public boolean isCutOff() {
-        return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot.isOpen());
+        return !allStripes(stripe -> stripe.isReachable || !stripe.snapshot().isOpen());
     }
 
     /** True if the next owner would report a gap, although this one has the events. */
     public boolean marksRepairableLoss() {
-        return !allStripes(stripe -> !stripe.marksRepairableLoss || !stripe.snapshot.isOpen());
+        return !allStripes(
+                stripe -> !stripe.marksRepairableLoss || !stripe.snapshot().isOpen());
     }
 
     @Override
@@ -533,7 +549,7 @@ public final class KeeperStream implements LiveStream {
         if (!snapshot.hasWindow()
                 && endsAlike(before, snapshot)
                 && before.losses().equals(snapshot.losses())) {
-            stripes.get(stripe).snapshot = snapshot;
+            stripes.get(stripe).publish(snapshot);
             changes.changed();
         } else {
             publish(stripe, snapshot);
@@ -548,7 +564,7 @@ public final class KeeperStream implements LiveStream {
 
     public void publish(int stripe, StripeSnapshot snapshot) {
         StripeSnapshot before = snapshot(stripe);
-        stripes.get(stripe).snapshot = snapshot;
+        stripes.get(stripe).publish(snapshot);
         if (snapshot.isOpen() && idleState.wholeThrough != null) {
             idleState.wholeThrough = null;
         }
@@ -577,7 +593,7 @@ public final class KeeperStream implements LiveStream {
     public Position frontier() {
         Position frontier = Position.MAX;
         for (Stripe stripe : stripes) {
-            frontier = Position.min(frontier, stripe.snapshot.frontier());
+            frontier = Position.min(frontier, stripe.snapshot().frontier());
         }
         return frontier;
     }
@@ -586,7 +602,7 @@ public final class KeeperStream implements LiveStream {
     public Position newest() {
         Position newest = Position.ZERO;
         for (Stripe stripe : stripes) {
-            newest = Position.max(newest, stripe.snapshot.tail());
+            newest = Position.max(newest, stripe.snapshot().tail());
         }
         return newest;
     }

@@ -109,7 +109,9 @@ public record LiveLogKeys(String prefix) {
     }
 
     private String key(StripeId stripe, String kind) {
-        return prefix + ":{" + identity(stripe) + "}:" + kind;
+        StreamId stream = stripe.stream();
+        return prefix + ":{" + stream.name().redisName() + "#" + stripe.index() + "/" + stream.generation() + "}:"
+                + kind;
     }
 
     private static String identity(StripeId stripe) {
@@ -134,7 +136,7 @@ public record LiveLogKeys(String prefix) {
 
     /** The value of {@link #archived}: the watermark as event id and as entry id, and the generation. */
     public static String seamText(StreamId stream, Position watermark) {
-        return EventId.of(watermark) + " " + watermark.entryId() + " " + stream.generation();
+        return EventId.of(watermark) + " " + watermark.ms() + "-" + watermark.seq() + " " + stream.generation();
     }
 
     /** The watermark in such a value; {@link Position#ZERO} if the value belongs to another incarnation, or isn't one of ours. */

@@ -54,9 +54,7 @@ final class ParkedWait {
     Future<Quiet> run(long waitMs, long follower) {
         if (waitMs == 0) {
             Future<Void> confirmed = mayEndAtCursor() ? stream.confirmEnd() : null;
-            return confirmed == null
-                    ? Future.succeededFuture(compareIfKnown())
-                    : confirmed.map(asked -> compareIfKnown());
+            return confirmed == null ? compareIfKnown() : confirmed.compose(asked -> compareIfKnown());
         }
         FollowerClaims.Claim claim = reads.followers.claim(stream, follower, waitMs);
         // Register before comparing: then each new event is either seen by the comparison or reported to the watcher.
@@ -80,8 +78,13 @@ final class ParkedWait {
     }
 
     /** An unknown end isn't searched, because that would take an opening. */
-    private Quiet compareIfKnown() {
-        return knowsEnd() ? compareWithEnd() : Quiet.NO;
+    private Future<Quiet> compareIfKnown() {
+        if (!knowsEnd()) {
+            return Future.succeededFuture(Quiet.NO);
+        }
+        // The seam of a stream that was in use counts the events in its folder, which its row doesn't know.
+        Future<?> loaded = stream.isIdle() ? Future.succeededFuture() : reads.loadArchive(stream);
+        return loaded.map(ready -> compareWithEnd());
     }
 
     private boolean mayEndAtCursor() {

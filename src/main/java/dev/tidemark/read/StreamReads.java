@@ -534,6 +534,10 @@ public final class StreamReads implements Reads, Audits.Port {
         return source(stream).prunedThrough();
     }
 
+    Future<?> loadArchive(LiveStream stream) {
+        return source(stream).loadArchive();
+    }
+
     /** Computes the seam from the values in memory, without I/O. Any thread. */
     public Seam knownSeam(LiveStream stream) {
         return seams.of(source(stream));

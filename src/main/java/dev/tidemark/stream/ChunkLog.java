@@ -122,7 +122,7 @@ public final class ChunkLog {
             return false;
         }
         marked = active.count();
-        if (marked > SLOW_EVENTS || active.heapBytes() > SLOW_BYTES_MAX || order != SliceMerge.Order.ID) {
+        if (marked >= SLOW_EVENTS || active.heapBytes() > SLOW_BYTES_MAX || order != SliceMerge.Order.ID) {
             close();
         }
         return true;
@@ -150,10 +150,18 @@ public final class ChunkLog {
 
     private void close() {
         if (!active.isEmpty()) {
-            addClosed(active.seal());
+            // A slow stream's chunk is soon released, so cutting it to size would only make garbage.
+            addClosed(
+                    active.count() > 1 && active.heapBytes() <= SLOW_BYTES_MAX && isFull()
+                            ? active.view()
+                            : active.seal());
             active = empty;
             marked = 0;
         }
+    }
+
+    private boolean isFull() {
+        return !active.hasRoom(2 * active.slabLength() / active.count());
     }
 
     /** Adds a whole chunk at the end. */

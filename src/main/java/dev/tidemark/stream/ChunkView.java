@@ -92,7 +92,7 @@ public final class ChunkView {
      * The oldest events above {@code key}: at most {@code eventsMax}, up to and including the event that reaches {@code bytesMax} of JSON.
      */
     List<Slice> after(Position key, int eventsMax, long bytesMax) {
-        List<Slice> slices = new ArrayList<>(2);
+        List<Slice> slices = List.of();
         int wanted = eventsMax;
         long room = bytesMax;
         for (int c = firstAfter(key); c < size() && wanted > 0 && room > 0; c++) {
@@ -104,7 +104,11 @@ public final class ChunkView {
                 wanted--;
                 end++;
             }
-            if (end > start) {
+            // Most results have one slice.
+            if (end > start && slices.isEmpty()) {
+                slices = List.of(new Slice(chunk, start, end));
+            } else if (end > start) {
+                slices = slices.size() == 1 ? new ArrayList<>(slices) : slices;
                 slices.add(new Slice(chunk, start, end));
             }
         }

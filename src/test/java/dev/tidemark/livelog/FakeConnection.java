@@ -20,6 +20,7 @@ final class FakeConnection {
     private final Deque<Pending<?>> pending = new ArrayDeque<>();
     private boolean open = true;
     private boolean pumping;
+    private int queuedReplies;
 
     /** Runs the report of a break. */
     Executor closings = Runnable::run;
@@ -62,6 +63,7 @@ final class FakeConnection {
                 return failed(LiveLogException.Kind.NOT_SENT, "too much in flight");
             }
             Pending<T> sent = new Pending<>(command, text, action, promise());
+            sent.promise.future().onComplete(delivered -> queuedReplies -= sent.isAnswered ? 1 : 0);
             sent.bytesHeld = log.holdsBytes(command);
             sent.replyHeld = log.holdsReply(command);
             pending.add(sent);
@@ -120,7 +122,14 @@ final class FakeConnection {
         if (first == null || !first.executed || first.replyHeld || first.awaitsReplicas) {
             return false;
         }
+        // A reply from another context waits in the loop's queue. One from the loop itself would overtake it.
+        if (queuedReplies > 0 && first.context != null && first.context.equals(Vertx.currentContext())) {
+            first.context.runOnContext(later -> pump());
+            return false;
+        }
         pending.remove();
+        queuedReplies++;
+        first.isAnswered = true;
         first.answer();
         return true;
     }
@@ -195,6 +204,8 @@ final class FakeConnection {
         private final String text;
         private final Supplier<@Nullable T> action;
         private final Promise<T> promise;
+        private final @Nullable Context context = Vertx.currentContext();
+        private boolean isAnswered;
         private boolean bytesHeld;
         private boolean replyHeld;
         private boolean awaitsReplicas;

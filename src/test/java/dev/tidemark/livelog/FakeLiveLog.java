@@ -75,6 +75,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     /** Tells which appends are packed: at first, none. */
     public final FakePacks packs = new FakePacks();
 
+    /** The number of streams in each batch of seams. */
+    public final List<Integer> seamBatches = new ArrayList<>();
+
     private final Map<StripeId, FakeKey> keys = new TreeMap<>(FakeLiveLog::byText);
     private final Map<StreamName, String> seams = new TreeMap<>();
     private final Map<StreamName, String> registry = new TreeMap<>();

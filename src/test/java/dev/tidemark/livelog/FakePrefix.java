@@ -437,6 +437,12 @@ public final class FakePrefix implements LiveLog {
     }
 
     @Override
+    public Future<Void> copySeams(Map<StreamId, Position> watermarks) {
+        redis.seamBatches.add(watermarks.size());
+        return LiveLog.super.copySeams(watermarks);
+    }
+
+    @Override
     public Future<Position> copiedSeam(StreamId stream) {
         return ifOurs(() -> redis.copiedSeam(stream));
     }

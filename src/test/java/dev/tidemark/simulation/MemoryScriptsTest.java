@@ -239,7 +239,7 @@ class MemoryScriptsTest {
                 all.add("event " + i);
                 s.archive("s", all.get(i));
                 if (i == 14) {
-                    assertEquals(1, held(s));
+                    assertEquals(3, held(s), "one chunk, after a first event and others of four");
                     assertEquals(
                             all.subList(5, 15), ScriptedClient.texts(tail(s, 10).events()));
                     assertEquals(10, held(s));
@@ -263,13 +263,14 @@ class MemoryScriptsTest {
             });
             page.are("hello caught_up");
             trickle.run();
-            assertEquals(1, held(s));
+            trickle.run();
+            assertEquals(3, held(s), "the newest chunk, after one of four events");
 
             page.client.connection.loop.post(page.subscription::pause);
             trickle.run();
-            assertEquals(3, held(s));
+            assertEquals(6, held(s));
             page.client.connection.loop.post(page.subscription::resume);
-            page.are("hello caught_up b c d b c d");
+            page.are("hello caught_up b c d b c d b c d");
         });
     }
 }

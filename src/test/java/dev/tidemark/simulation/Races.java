@@ -191,6 +191,12 @@ final class Races {
         if (isAboutEraser) {
             eraser.eraseAny();
         }
+        if (kind == FOLD && plan.young() && dice.oneIn(2)) {
+            // Nobody asks for these folds, so they come as one job.
+            world.note("races with joint folds");
+            traffic.streams().stream().filter(one -> !one.isGone).forEach(traffic.writers()::append);
+            return plan.defaultLags() ? 12_000 : 4_000;
+        }
         var unused = isAboutEraser
                 ? eraser.outgrow()
                 : kind == READ ? read() : appendAndFold(kind == MOVE || kind == COMPACTION ? 6 : 1);

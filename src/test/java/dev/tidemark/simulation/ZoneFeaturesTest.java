@@ -165,8 +165,8 @@ class ZoneFeaturesTest {
             Runnable promoteTheReplica = s.world.saveRedis();
             stallTheReplica(s);
             s.delete("s");
-            Position lost = s.append("s", "new");
             createGroup(s);
+            Position lost = s.append("s", "new");
 
             s.kill();
             promoteTheReplica.run();

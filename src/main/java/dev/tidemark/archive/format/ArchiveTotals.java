@@ -78,12 +78,17 @@ public final class ArchiveTotals {
     }
 
     public StripeCount of(int stripe) {
-        Counter counter = stripe == 0 ? first : others == null ? null : others.get(stripe);
+        Counter counter = find(stripe);
         return counter == null ? StripeCount.NONE : counter.now();
     }
 
+    private @Nullable Counter find(int stripe) {
+        return stripe == 0 ? first : others == null ? null : others.get(stripe);
+    }
+
     public long lastOrdinal(int stripe) {
-        return of(stripe).lastOrdinal();
+        Counter counter = find(stripe);
+        return counter == null ? 0 : Math.max(counter.before.lastOrdinal(), counter.events == 0 ? 0 : counter.last);
     }
 
     public ArchiveTotals copy() {

@@ -432,14 +432,15 @@ public final class Excerpt {
 
     /** Adds an event to a chunk. */
     public void addTo(ChunkBuilder chunk) {
+        Position id = key();
         int typeAt = typeAt();
         int extrasAt = extrasAt(typeAt);
         boolean plain = !has(ExcerptCodec.EXTRAS);
         int payload = plain ? extrasAt : payloadAt(extrasAt);
         chunk.add(
                 stripe(),
-                key(),
-                entry(),
+                id,
+                has(ExcerptCodec.ENTRY) ? entry() : id,
                 ordinal(),
                 has(ExcerptCodec.TIME) ? longAt(bytes, typeAt - 8) : Event.NO_TIME,
                 has(ExcerptCodec.LATE),

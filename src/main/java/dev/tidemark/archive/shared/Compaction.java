@@ -17,7 +17,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
 
 /**
  * Removes outdated entries and deleted streams from the shared queue. It begins a new file, writes each stream there
@@ -228,7 +227,9 @@ final class Compaction {
         long bytes = 0;
         for (Map.Entry<Row, RecentPart> one : some.entrySet()) {
             Change change = rewriteOf(queue, one.getKey(), one.getValue(), excerpts);
-            LongStream.of(one.getValue().entries()).forEach(excerpts::remove);
+            for (long entry : one.getValue().entries()) {
+                excerpts.remove(entry);
+            }
             changes.add(change);
             bytes += change.bytes();
             if (bytes >= WRITE_BYTES) {

@@ -11,6 +11,7 @@ import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,5 +90,11 @@ final class Piece {
                     ArchiveException.Kind.DAMAGED, "the shared queue lacks what it held before this fold");
         }
         return now.folded(totals(), first, firstCycle, lostThrough, finish == null ? null : finish.reason());
+    }
+
+    /** Like {@link #addTo}, which has returned {@code next} for {@code known}. That is usually still the summary. */
+    @SuppressWarnings("ReferenceEquality") // only saves work
+    UnaryOperator<Summary> adding(Summary known, Summary next) {
+        return now -> now == known ? next : addTo(now);
     }
 }

@@ -5,13 +5,11 @@ import dev.tidemark.archive.store.SmallArchive;
 import dev.tidemark.archive.store.Splice;
 import dev.tidemark.event.id.Generation;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,9 +52,13 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
      */
     long[] entries() {
         long body = summary.parts().body();
-        return body == 0
-                ? pieces
-                : LongStream.concat(LongStream.of(body), Arrays.stream(pieces)).toArray();
+        if (body == 0) {
+            return pieces;
+        }
+        long[] all = new long[1 + pieces.length];
+        all[0] = body;
+        System.arraycopy(pieces, 0, all, 1, pieces.length);
+        return all;
     }
 
     /**

@@ -29,7 +29,6 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.settings.FileBounds;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -521,8 +520,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public void append(List<Slice> slices) {
-        List<Slice> some = new ArrayList<>(slices);
-        some.removeIf(Slice::isEmpty);
+        List<Slice> some = withoutEmpty(slices);
         if (some.isEmpty()) {
             return;
         }
@@ -535,6 +533,15 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
             check(some, sliceEnd(first));
         }
         write(first, folder -> folder.append(slices), (piece, cycle) -> piece.events(cycle, some));
+    }
+
+    private static List<Slice> withoutEmpty(List<Slice> slices) {
+        for (int i = 0; i < slices.size(); i++) {
+            if (slices.get(i).isEmpty()) {
+                return slices.stream().filter(slice -> !slice.isEmpty()).toList();
+            }
+        }
+        return slices;
     }
 
     /** Counts a direct stream's small folds, and tries to make the stream young after enough of them. */
@@ -626,7 +633,7 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
         // loss at the end (ordinalBeforeLoss > 0), the row still lists the unreadable entries. The fold then writes a
         // new body instead, which replaces those entries.
         if (mayUsePieces && now.summary.parts().newest() > 0 && now.summary.ordinalBeforeLoss() == 0) {
-            return Change.ofPiece(now.row, excerpts, piece::addTo);
+            return Change.ofPiece(now.row, excerpts, piece.adding(now.summary, next));
         }
         // Otherwise write a body: the stream's existing recent part, if any, followed by this fold's excerpts.
         if (now.summary.parts().newest() > 0) {

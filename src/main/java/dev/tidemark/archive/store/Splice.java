@@ -6,6 +6,7 @@ import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
 import dev.tidemark.block.Pool;
+import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.OrdinalRange;
@@ -118,8 +119,9 @@ public final class Splice {
 
     /** Adds the next part, up to its first damaged excerpt. */
     public void add(byte[] part) {
-        known = last();
-        knownOrdinal = ordinal();
+        Chunk unpacked = waiting.isEmpty() ? null : waiting.view();
+        known = unpacked == null ? archive.totals().last : unpacked.last();
+        knownOrdinal = unpacked == null ? archive.totals().lastOrdinal(0) : unpacked.ordinal(unpacked.count() - 1);
         for (int at = 0, length; (length = SmallArchive.load(part, at, excerpt)) > 0; at += length) {
             if (excerpt.isWaypoint()) {
                 waypoint(at == 0);
@@ -139,16 +141,6 @@ public final class Splice {
         flush();
         giveBack(excerpt);
         return archive.end();
-    }
-
-    private Position last() {
-        return waiting.isEmpty() ? archive.totals().last : waiting.view().last();
-    }
-
-    private long ordinal() {
-        return waiting.isEmpty()
-                ? archive.totals().lastOrdinal(0)
-                : waiting.view().ordinal(waiting.count() - 1);
     }
 
     /** Handles a waypoint. If it begins a part and counts ordinals that haven't come, records these as lost. */
@@ -177,7 +169,7 @@ public final class Splice {
         boolean isSmall = block == null || (block.count() < SMALL_EVENTS && block.inflatedBytes() < SMALL_BYTES);
         // Copy the excerpt as it is, if all its events are new and it needn't be packed. Otherwise unpack its new
         // events, to be compressed again.
-        if (excerpt.firstKey().isAfter(known) && (checkpointsFrom == null || !isSmall)) {
+        if ((checkpointsFrom == null || !isSmall) && excerpt.firstKey().isAfter(known)) {
             flush();
             archive.copy(cycle, excerpt, true);
         } else {

@@ -99,6 +99,11 @@ public final class Chunk {
         return new Position(columns.ms[i], columns.seq[i]);
     }
 
+    /** True if an event's id lies above a position. */
+    public boolean isAfter(int i, Position position) {
+        return Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0;
+    }
+
     /** Position of the entry id. */
     public Position entry(int i) {
         return columns.entryMs == null || columns.entrySeq == null
@@ -206,10 +211,17 @@ public final class Chunk {
 
     /** Index of the first event above {@code position}; {@link #count()} if there is none. */
     public int firstAfter(Position position) {
-        if (count == 1) {
-            return last().isAfter(position) ? 0 : 1;
+        int low = 0;
+        int high = count;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (isAfter(middle, position)) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
         }
-        return first(i -> Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0);
+        return low;
     }
 
     /** Like {@link #firstAfter}, by entry ids, for chunks in order of arrival. */

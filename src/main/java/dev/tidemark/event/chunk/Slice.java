@@ -65,7 +65,7 @@ public record Slice(Chunk chunk, int from, int to) {
 
     /** The events above {@code position}; the same list if these are all. */
     public static List<Slice> after(List<Slice> slices, Position position) {
-        boolean all = slices.isEmpty() || slices.get(0).first().isAfter(position);
+        boolean all = slices.isEmpty() || slices.get(0).chunk.isAfter(slices.get(0).from, position);
         return all ? slices : parts(slices, slice -> slice.after(position));
     }
 

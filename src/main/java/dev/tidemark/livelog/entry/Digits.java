@@ -10,20 +10,25 @@ public final class Digits {
     /** The result of {@link #parse(Buffer, int, int)} for a number above 2^63 - 1. */
     static final long TOO_LARGE = NONE + 1;
 
-    private static final int LONGEST = 20;
-
     private Digits() {}
 
     public static byte[] of(long number) {
         if (number == Long.MIN_VALUE) {
             throw new IllegalArgumentException("stands for no number");
         }
-        byte[] scratch = new byte[LONGEST];
-        int start = writeBackwards(Math.abs(number), scratch, LONGEST);
-        if (number < 0) {
-            scratch[--start] = '-';
+        int sign = number < 0 ? 1 : 0;
+        byte[] digits = new byte[sign + length(Math.abs(number))];
+        digits[0] = '-';
+        int unused = writeBackwards(Math.abs(number), digits, digits.length);
+        return digits;
+    }
+
+    private static int length(long number) {
+        int length = 1;
+        for (long rest = number; rest >= 10; rest /= 10) {
+            length++;
         }
-        return java.util.Arrays.copyOfRange(scratch, start, LONGEST);
+        return length;
     }
 
     /** An entry id as {@code ms-seq}. */
@@ -31,11 +36,11 @@ public final class Digits {
         if (position.ms() > Position.PLAIN_MAX || position.seq() > Position.PLAIN_MAX) {
             return EntryCodec.ascii(position.entryId());
         }
-        byte[] scratch = new byte[2 * LONGEST + 1];
-        int start = writeBackwards(position.seq(), scratch, scratch.length);
-        scratch[--start] = '-';
-        start = writeBackwards(position.ms(), scratch, start);
-        return java.util.Arrays.copyOfRange(scratch, start, scratch.length);
+        byte[] digits = new byte[length(position.ms()) + 1 + length(position.seq())];
+        int start = writeBackwards(position.seq(), digits, digits.length);
+        digits[--start] = '-';
+        int unused = writeBackwards(position.ms(), digits, start);
+        return digits;
     }
 
     private static int writeBackwards(long number, byte[] target, int end) {

@@ -49,7 +49,8 @@ final class Delivery {
     void deliver(List<Slice> events, List<Gap> gaps, MergeRead merge) {
         VisibleEvents visible = VisibleEvents.of(source, events, gaps, /* descending= */ false);
         List<Slice> rest = visible.events();
-        for (Gap gap : visible.gaps()) {
+        for (int i = 0; i < visible.gaps().size(); i++) {
+            Gap gap = visible.gaps().get(i);
             // First deliver the events before the gap's start, then the gap.
             deliver(Slice.through(rest, gap.from()));
             rest = Slice.after(rest, gap.from());
