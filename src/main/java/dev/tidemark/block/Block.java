@@ -3,6 +3,7 @@ package dev.tidemark.block;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,8 @@ public final class Block {
     static final int CRC_AT = 4;
     /** Bytes that an event takes in the body at least: length, ms and seq. */
     private static final int ROW_BYTES_MIN = 3;
+
+    private static final Pool<byte[]> BODIES = new Pool<>(() -> new byte[96 << 10], dropped -> {});
 
     private final byte[] bytes;
     final boolean compressed;
@@ -179,8 +182,23 @@ public final class Block {
 
     /** Inflates the events; null if the body isn't what the head says. */
     public @Nullable BlockRows rows() {
+        return rowsIn(new byte[inflatedBytes]);
+    }
+
+    /** Like {@link #rows}, in a borrowed array: the rows are valid only during the call. False if there are none. */
+    public boolean lendRows(Consumer<BlockRows> to) {
+        byte[] borrowed = BODIES.take();
+        BlockRows rows = inflatedBytes > borrowed.length ? rows() : rowsIn(borrowed);
+        if (rows != null) {
+            to.accept(rows);
+        }
+        BODIES.giveBack(borrowed);
+        return rows != null;
+    }
+
+    private @Nullable BlockRows rowsIn(byte[] body) {
         try {
-            return new BlockRows(this);
+            return new BlockRows(this, body);
         } catch (IllegalArgumentException damaged) {
             return null;
         }

@@ -31,18 +31,25 @@ public final class BlockRows {
     private final String[] types;
     private final @Nullable EventExtras[] extras;
 
-    /** @throws IllegalArgumentException if the body isn't what the head says */
-    BlockRows(Block block) {
+    /**
+     * @param body gets the inflated body; may be longer than that
+     * @throws IllegalArgumentException if the body isn't what the head says
+     */
+    BlockRows(Block block, byte[] body) {
         this.block = block;
         byte[] stored = block.bytes();
-        body = block.compressed
-                ? Zstd.inflate(stored, Block.HEAD_BYTES, block.inflatedBytes)
-                : Arrays.copyOfRange(stored, Block.HEAD_BYTES, stored.length);
-        ColumnReader from = new ColumnReader(body);
+        int length = block.inflatedBytes;
+        this.body = body;
+        if (block.compressed) {
+            Zstd.inflate(stored, Block.HEAD_BYTES, body, length);
+        } else {
+            System.arraycopy(stored, Block.HEAD_BYTES, body, 0, length);
+        }
+        ColumnReader from = new ColumnReader(body, length);
         int count = block.count();
         starts = new int[count + 1];
         for (int i = 0; i < count; i++) {
-            starts[i + 1] = starts[i] + from.upTo(body.length - starts[i]);
+            starts[i + 1] = starts[i] + from.upTo(length - starts[i]);
         }
         ms = new long[count];
         seq = new long[count];
@@ -59,7 +66,7 @@ public final class BlockRows {
         types = new String[rowsOf(Block.TYPES)];
         extras = new @Nullable EventExtras[rowsOf(Block.EXTRAS)];
         readOptional(from);
-        ColumnReader.check(from.at() + starts[count] == body.length);
+        ColumnReader.check(from.at() + starts[count] == length);
         for (int i = 0; i <= count; i++) {
             starts[i] += from.at();
         }
@@ -111,6 +118,10 @@ public final class BlockRows {
 
     public Position id(int i) {
         return new Position(ms[i], seq[i]);
+    }
+
+    public long ms(int i) {
+        return ms[i];
     }
 
     /** Entry id of an event. */

@@ -6,10 +6,12 @@ import java.nio.charset.StandardCharsets;
 /** Reads the columns of an inflated body. Throws {@link IllegalArgumentException} where {@link ColumnWriter} hasn't written them. */
 final class ColumnReader {
     private final byte[] bytes;
+    private final int end;
     private int at;
 
-    ColumnReader(byte[] bytes) {
+    ColumnReader(byte[] bytes, int end) {
         this.bytes = bytes;
+        this.end = end;
     }
 
     static void check(boolean asWritten) {
@@ -26,7 +28,7 @@ final class ColumnReader {
     long number() {
         long zigzag = 0;
         for (int shift = 0; ; shift += 7) {
-            check(at < bytes.length && shift < Long.SIZE);
+            check(at < end && shift < Long.SIZE);
             byte next = bytes[at++];
             zigzag |= (long) (next & 0x7f) << shift;
             if (next >= 0) {
@@ -43,8 +45,8 @@ final class ColumnReader {
 
     /** A number of things that follow. Each takes a byte at least, which bounds what is allocated for them. */
     int count() {
-        int count = upTo(bytes.length);
-        check(count <= bytes.length - at);
+        int count = upTo(end);
+        check(count <= end - at);
         return count;
     }
 

@@ -54,10 +54,10 @@ final class Zstd {
     }
 
     /** @throws IllegalArgumentException unless the bytes from {@code from} on inflate to exactly that length */
-    static byte[] inflate(byte[] stored, int from, int length) {
+    static void inflate(byte[] stored, int from, byte[] to, int length) {
         Engine engine = SPARE.take();
         try {
-            return engine.inflate(stored, from, length);
+            engine.inflate(stored, from, to, length);
         } finally {
             SPARE.giveBack(engine);
         }
@@ -94,13 +94,11 @@ final class Zstd {
             return bytes;
         }
 
-        final byte[] inflate(byte[] stored, int from, int length) {
+        final void inflate(byte[] stored, int from, byte[] to, int length) {
             makeRoom(length);
             packed.put(stored, from, stored.length - from).flip();
             ColumnReader.check(decompress(packed, plain) == length);
-            byte[] bytes = new byte[length];
-            plain.get(0, bytes);
-            return bytes;
+            plain.get(0, to, 0, length);
         }
     }
 

@@ -154,7 +154,7 @@ final class FoldCycle {
      * instead if anything needs a whole cycle.
      */
     @Nullable
-    SliceCheck appendIfUsual(StreamFold fold) {
+    List<Slice> appendIfUsual(StreamFold fold) {
         StreamSnapshot memory = fold.stream.snapshot();
         if (stopping
                 || fold.stream.isDeleted()
@@ -175,16 +175,14 @@ final class FoldCycle {
         Position target = memory.sealedThrough();
         List<Slice> slices =
                 cut(fold, memory.after(fold.archivedThrough(), Limits.SLICE_EVENTS_MAX, JOINT_BYTES_MAX), target);
-        if (slices.isEmpty() || hasMore(memory, slices.get(slices.size() - 1).last(), target)) {
+        if (slices.isEmpty()
+                || hasMore(memory, slices.get(slices.size() - 1).last(), target)
+                || !SliceCheck.continuesArchive(fold, slices)) {
             return null;
         }
-        SliceCheck check = new SliceCheck(fold, slices, List.of());
-        if (!check.missing().isEmpty()) {
-            return null;
-        }
-        append(fold, slices, check.last());
+        append(fold, slices, Position.MAX);
         fold.producers().appended(slices, clock.wallMs());
-        return check;
+        return slices;
     }
 
     private static boolean hasMore(StreamSnapshot memory, Position after, Position through) {
@@ -432,20 +430,25 @@ final class FoldCycle {
         fold.producers().appended(slices, clock.wallMs());
         return fold.force()
                 .map(forced -> {
-                    publish(fold, check);
+                    publish(fold, check.slices(), check.accounted());
                     copySeam(fold);
                     return true;
                 })
                 .andThen(ended -> fold.forced());
     }
 
-    /** Step 5: publishes the new W to readers and keepers. */
-    void publish(StreamFold fold, SliceCheck check) {
-        fold.archive.publish(check.last());
+    /**
+     * Step 5: publishes the new W to readers and keepers.
+     *
+     * @param accounted the archive's ordinals with the slice, by stripe
+     */
+    void publish(StreamFold fold, List<Slice> slices, List<OrdinalSet> accounted) {
+        Position last = slices.get(slices.size() - 1).last();
+        fold.archive.publish(last);
         fold.producers().published();
-        fold.folded(check.slices(), check);
+        fold.folded(slices, accounted);
         for (int s = 0; s < fold.stream.stripes(); s++) {
-            keepers.folded(fold.stream, s, check.last(), fold.accounted().get(s).through());
+            keepers.folded(fold.stream, s, last, accounted.get(s).through());
         }
     }
 

@@ -2,6 +2,7 @@ package dev.tidemark.fold;
 
 import dev.tidemark.archive.ArchiveAppender.Force;
 import dev.tidemark.event.chunk.Slice;
+import dev.tidemark.event.id.OrdinalSet;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
@@ -40,7 +41,7 @@ final class JointFold {
     /** The streams that are folded, and may need a trim. */
     final List<LiveStream> untrimmed = new ArrayList<>();
 
-    private record Member(StreamFold fold, SliceCheck slice, Force force) {}
+    private record Member(StreamFold fold, List<Slice> slice, Force force) {}
 
     private final FoldCycle cycle;
     private final List<Member> members = new ArrayList<>();
@@ -63,7 +64,7 @@ final class JointFold {
     /** Steps 0 to 3 for one stream. Its archive is in use from now on, unless the stream is {@link #unusual}. */
     void add(StreamFold fold) {
         try {
-            SliceCheck slice = fold.state() == StreamFold.State.RESTING ? cycle.appendIfUsual(fold) : null;
+            List<Slice> slice = fold.state() == StreamFold.State.RESTING ? cycle.appendIfUsual(fold) : null;
             if (slice != null) {
                 Force force = fold.archive.forceSoon();
                 Force round = force.round();
@@ -71,7 +72,7 @@ final class JointFold {
                     rounds.add(round);
                 }
                 members.add(new Member(fold, slice, force));
-                bytes += Slice.jsonBytes(slice.slices());
+                bytes += Slice.jsonBytes(slice);
                 fold.joined(all);
                 return;
             }
@@ -114,8 +115,10 @@ final class JointFold {
         try {
             // Complete by now. Throws if this slice wasn't written.
             member.force.done().join();
-            cycle.publish(member.fold, member.slice);
-            return Future.succeededFuture(Slice.count(member.slice.slices()));
+            int events = Slice.count(member.slice);
+            OrdinalSet archived = OrdinalSet.through(member.fold.accounted().get(0).through() + events);
+            cycle.publish(member.fold, member.slice, List.of(archived));
+            return Future.succeededFuture(events);
         } catch (CompletionException failed) {
             return Future.failedFuture(failed.getCause());
         } catch (RuntimeException failure) {

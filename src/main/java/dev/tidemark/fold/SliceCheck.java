@@ -89,6 +89,24 @@ final class SliceCheck {
         missing.sort(ARCHIVE_ORDER);
     }
 
+    /**
+     * True if the events just continue the archive of a stream with one stripe: their ids rise above W, and their
+     * ordinals follow the archive's without a hole. Such a slice needs no record.
+     */
+    static boolean continuesArchive(StreamFold fold, List<Slice> slices) {
+        OrdinalSet archived = fold.accounted().get(0);
+        long ordinal = archived.through();
+        boolean continues = fold.stream.stripes() == 1 && archived.count() == ordinal;
+        for (int s = 0; s < slices.size(); s++) {
+            Slice slice = slices.get(s);
+            for (int i = slice.from(); i < slice.to(); i++) {
+                continues &= slice.chunk().ordinal(i) == ++ordinal
+                        && slice.chunk().voided(i).isEmpty();
+            }
+        }
+        return continues && Slice.rises(slices, fold.archive.readableThrough());
+    }
+
     List<Slice> slices() {
         return slices;
     }

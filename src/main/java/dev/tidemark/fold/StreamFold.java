@@ -312,9 +312,9 @@ final class StreamFold {
     }
 
     /** Records a slice that is fsynced and published, and adds its events to the trim index. */
-    void folded(List<Slice> slices, SliceCheck check) {
-        accountedFor(check.accounted());
-        archivedThrough = check.last();
+    void folded(List<Slice> slices, List<OrdinalSet> ordinals) {
+        accountedFor(ordinals);
+        archivedThrough = slices.get(slices.size() - 1).last();
         firstLive = firstLive.equals(Position.ZERO) ? slices.get(0).first() : firstLive;
         long left = Slice.count(slices);
         foldedEvents += left;
@@ -331,7 +331,7 @@ final class StreamFold {
                 // come, so archivedOrdinal - left is the number of ordinals up to this event: 98, if the slice ends
                 // with 100 and 2 are left.
                 if (left % SPAN_EVENTS == 0 || i == chunk.count() - 1) {
-                    spans.extend(chunk.position(i), archivedOrdinal - left, bytes, sharedMax);
+                    spans.extend(slice.position(i), archivedOrdinal - left, bytes, sharedMax);
                     bytes = 0;
                 }
             }
@@ -346,7 +346,7 @@ final class StreamFold {
         for (int i = slice.to() - 1; i >= slice.from() && left > 0; i--) {
             Position last = lastArchived.get(chunk.stripe(i));
             if (Position.compare(chunk.ms(i), chunk.seq(i), last.ms(), last.seq()) > 0) {
-                lastArchived.set(chunk.stripe(i), chunk.position(i));
+                lastArchived.set(chunk.stripe(i), slice.position(i));
                 left--;
             }
         }

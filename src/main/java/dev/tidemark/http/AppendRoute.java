@@ -125,16 +125,8 @@ final class AppendRoute {
             ManyRoute.announceParts(exchange, backend);
         }
         int status = stored.duplicate() ? 200 : 201;
-        exchange.json(stored.complete() ? status : 202, json(stored, ids));
-    }
-
-    private static JsonOut json(AppendResult result, boolean withIds) {
-        return write(
-                result,
-                withIds,
-                new JsonOut(160
-                        + result.stream().value().length()
-                        + (withIds ? result.ids().size() * (EventId.LENGTH + 3) : 0)));
+        JsonOut json = exchange.buffer(ids ? stored.ids().size() * (EventId.LENGTH + 3L) : 0);
+        exchange.json(stored.complete() ? status : 202, write(stored, ids, json));
     }
 
     /** Adds the response to an append to {@code json}. */

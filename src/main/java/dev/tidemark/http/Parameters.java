@@ -19,6 +19,8 @@ public final class Parameters {
     private static final Pattern BARE_OFFSET = Pattern.compile(
             "(?<=[T ]\\d\\d:?\\d\\d[\\d:.,]{0,34}) {1,2}(\\d\\d(:?\\d\\d)?)$", Pattern.CASE_INSENSITIVE);
 
+    private static final Parameters NONE = new Parameters(List.of());
+
     private final List<String> allowed;
     /** The value of each allowed parameter; null if it is absent. */
     private final @Nullable String[] values;
@@ -30,8 +32,11 @@ public final class Parameters {
 
     /** @param allowed all names that the route knows */
     public static Parameters of(@Nullable String query, List<String> allowed) {
+        if (query == null) {
+            return NONE;
+        }
         Parameters parameters = new Parameters(allowed);
-        String rest = query == null ? "" : query;
+        String rest = query;
         while (!rest.isEmpty()) {
             int and = rest.indexOf('&');
             String pair = and < 0 ? rest : rest.substring(0, and);

@@ -398,7 +398,8 @@ public final class KeeperStream implements LiveStream {
     /** Records a request, so that the stream stays awake and its keepers keep its events in memory for a while. */
     void used() {
         idleState.touch();
-        for (Stripe stripe : stripes) {
+        for (int s = 0; s < stripes.size(); s++) {
+            Stripe stripe = stripes.get(s);
             if (!stripe.isUsed) {
                 stripe.isUsed = true;
             }

@@ -105,18 +105,26 @@ public record LiveLogKeys(String prefix) {
      * this group.
      */
     public static String mark(StripeId stripe) {
-        return "tidemark:" + identity(stripe);
+        return identity(stripe, new StringBuilder("tidemark:")).toString();
+    }
+
+    /** Appends {@link #live(StripeId)}, and returns {@code to}. */
+    public StringBuilder live(StripeId stripe, StringBuilder to) {
+        return key(stripe, "live", to);
     }
 
     private String key(StripeId stripe, String kind) {
-        StreamId stream = stripe.stream();
-        return prefix + ":{" + stream.name().redisName() + "#" + stripe.index() + "/" + stream.generation() + "}:"
-                + kind;
+        return key(stripe, kind, new StringBuilder(96)).toString();
     }
 
-    private static String identity(StripeId stripe) {
+    private StringBuilder key(StripeId stripe, String kind, StringBuilder to) {
+        return identity(stripe, to.append(prefix).append(":{")).append("}:").append(kind);
+    }
+
+    private static StringBuilder identity(StripeId stripe, StringBuilder to) {
         StreamId stream = stripe.stream();
-        return stream.name().redisName() + "#" + stripe.index() + "/" + stream.generation();
+        to.append(stream.name().redisName()).append('#').append(stripe.index()).append('/');
+        return stream.generation().appendTo(to);
     }
 
     /** Key of a stripe's quarantine, with copies of the foreign entries from its live log. */
@@ -131,12 +139,24 @@ public record LiveLogKeys(String prefix) {
 
     /** Key of the copy of a stream's seam. */
     public String archived(StreamName stream) {
-        return prefix + ":{" + stream.redisName() + "}:archived";
+        return archived(stream, new StringBuilder()).toString();
+    }
+
+    /** Appends {@link #archived(StreamName)}, and returns {@code to}. */
+    public StringBuilder archived(StreamName stream, StringBuilder to) {
+        return to.append(prefix).append(":{").append(stream.redisName()).append("}:archived");
     }
 
     /** The value of {@link #archived}: the watermark as event id and as entry id, and the generation. */
     public static String seamText(StreamId stream, Position watermark) {
-        return EventId.of(watermark) + " " + watermark.ms() + "-" + watermark.seq() + " " + stream.generation();
+        return seamText(stream, watermark, new StringBuilder()).toString();
+    }
+
+    /** Appends {@link #seamText(StreamId, Position)}, and returns {@code to}. */
+    public static StringBuilder seamText(StreamId stream, Position watermark, StringBuilder to) {
+        EventId.of(watermark).appendTo(to).append(' ');
+        to.append(watermark.ms()).append('-').append(watermark.seq()).append(' ');
+        return stream.generation().appendTo(to);
     }
 
     /** The watermark in such a value; {@link Position#ZERO} if the value belongs to another incarnation, or isn't one of ours. */

@@ -138,10 +138,12 @@ class BlockTest {
             byte[] stored = writer.deflate(7, body.length, body.length % 2 == 0, to -> to.put(body));
             assertTrue(stored.length < 1_000);
             for (Zstd.Engine reader : engines) {
-                assertArrayEquals(body, reader.inflate(stored, 7, body.length));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, body.length - 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, body.length + 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, body.length));
+                byte[] to = new byte[body.length + 1];
+reader.inflate(stored, 7, to, body.length);
+assertArrayEquals(body, Arrays.copyOf(to, body.length));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length - 1));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length + 1));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, to, body.length));
             }
         }
         engines.forEach(Zstd.Engine::close);
@@ -195,10 +197,9 @@ class BlockTest {
             mostBytes = Math.max(mostBytes, threads.getCurrentThreadAllocatedBytes() - before);
             if (block != null && block.compressed) {
                 try {
-                    assertEquals(
-                            block.inflatedBytes(),
-                            inJava.inflate(bytes, Block.HEAD_BYTES, block.inflatedBytes()).length,
-                            what);
+                    byte[] body = new byte[block.inflatedBytes() + 1];
+                    inJava.inflate(bytes, Block.HEAD_BYTES, body, block.inflatedBytes());
+                    assertEquals(0, body[block.inflatedBytes()], what);
                 } catch (IllegalArgumentException damage) {
                     assertFalse(String.valueOf(damage.getMessage()).isEmpty(), what);
                 }

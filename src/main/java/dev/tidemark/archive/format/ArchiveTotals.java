@@ -5,6 +5,8 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.BlockRows;
 import dev.tidemark.event.EventExtras;
+import dev.tidemark.event.chunk.Chunk;
+import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.OrdinalRange;
 import dev.tidemark.event.id.Position;
 import java.util.Map;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A <i>cycle</i> is the number of a roll file's day or hour.
  */
 public final class ArchiveTotals {
+    private static final int[] ONLY_FIRST = {0};
+
+
     /** File of the last excerpt, or {@link RollFiles#NONE}. */
     public int cycle = RollFiles.NONE;
     /** Number of excerpts in that file. */
@@ -68,13 +73,23 @@ public final class ArchiveTotals {
     public static ArchiveTotals of(Position last, Map<Integer, StripeCount> counts) {
         ArchiveTotals totals = new ArchiveTotals();
         totals.last = last;
-        counts.forEach((stripe, count) -> {
-            if (count.lastOrdinal() > 0) {
-                totals.counter(stripe).before = count;
-                totals.events += count.uncounted() + count.events();
-            }
-        });
+        counts.forEach(totals::begin);
         return totals;
+    }
+
+    /** Like {@link #of(Position, Map)}, for stripe 0 alone. */
+    public static ArchiveTotals of(Position last, StripeCount count) {
+        ArchiveTotals totals = new ArchiveTotals();
+        totals.last = last;
+        totals.begin(0, count);
+        return totals;
+    }
+
+    private void begin(int stripe, StripeCount count) {
+        if (count.lastOrdinal() > 0) {
+            counter(stripe).before = count;
+            events += count.uncounted() + count.events();
+        }
     }
 
     public StripeCount of(int stripe) {
@@ -120,6 +135,13 @@ public final class ArchiveTotals {
         Map<Integer, StripeCount> counts = new TreeMap<>(ofFirst);
         others.forEach((stripe, counter) -> counts.put(stripe, counter.now()));
         return counts;
+    }
+
+    /** The keys of {@link #stripes}, ascending. Must not be modified. */
+    int[] stripeNumbers() {
+        return first != null && others == null
+                ? ONLY_FIRST
+                : stripes().keySet().stream().mapToInt(Integer::intValue).toArray();
     }
 
     /** Adds up a part of the counts over all stripes. */
@@ -182,6 +204,22 @@ public final class ArchiveTotals {
         if (extras != null && extras.producer() != null) {
             producers.event(id);
         }
+    }
+
+    /** Counts the events of a slice of stripe 0, and their producers. */
+    public void events(Slice slice) {
+        Chunk chunk = slice.chunk();
+        Counter counter = counter(0);
+        for (int i = slice.from(); i < slice.to(); i++) {
+            counter.last = Math.max(counter.last, chunk.ordinal(i));
+            EventExtras extras = chunk.extras(i);
+            if (extras != null && extras.producer() != null) {
+                producers.event(chunk.position(i));
+            }
+        }
+        counter.events += slice.count();
+        events += slice.count();
+        last = slice.last();
     }
 
     private void events(Excerpt excerpt, Block block) {

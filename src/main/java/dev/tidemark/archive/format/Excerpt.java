@@ -163,9 +163,20 @@ public final class Excerpt {
     public static BlockRows inflate(Block block) {
         BlockRows rows = block.rows();
         if (rows == null) {
-            throw new ArchiveException(ArchiveException.Kind.DAMAGED, "the " + block + " can't be inflated");
+            throw notInflated(block);
         }
         return rows;
+    }
+
+    /** Like {@link #inflate(Block)}, for events that are needed only during the call. */
+    public static void inflate(Block block, Consumer<BlockRows> to) {
+        if (!block.lendRows(to)) {
+            throw notInflated(block);
+        }
+    }
+
+    private static ArchiveException notInflated(Block block) {
+        return new ArchiveException(ArchiveException.Kind.DAMAGED, "the " + block + " can't be inflated");
     }
 
     /**
@@ -328,6 +339,17 @@ public final class Excerpt {
             counts.put(intAt(bytes, ordinal), count);
         }
         return counts;
+    }
+
+    /** For a waypoint, the last ordinal of stripe 0 so far. */
+    public long lastOrdinalBefore() {
+        int stripes = intAt(bytes, ExcerptCodec.WAYPOINT_BYTES - 4);
+        for (int i = 0, at = ExcerptCodec.WAYPOINT_BYTES; i < stripes; i++, at += 12) {
+            if (intAt(bytes, at) == 0) {
+                return longAt(bytes, at + 4);
+            }
+        }
+        return 0;
     }
 
     /** Copies a waypoint's {@link ProducerBounds} into {@code bounds}. An old waypoint has none, which gives zeros. */

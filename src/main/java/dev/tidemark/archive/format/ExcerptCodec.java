@@ -16,7 +16,6 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -214,7 +213,7 @@ public final class ExcerptCodec {
     public void event(Chunk chunk, int i) {
         begin(bytesMax(chunk, i));
         Position id = chunk.position(i);
-        int flags = describe(id, chunk.entry(i), chunk.ordinal(i), chunk.time(i), chunk.type(i), chunk.extras(i));
+        int flags = describe(id, chunk.hasOwnEntry(i) ? chunk.entry(i) : id, chunk.ordinal(i), chunk.time(i), chunk.type(i), chunk.extras(i));
         to.put(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
         finish(EVENT, flags | (chunk.late(i) ? LATE : 0), chunk.stripe(i), id.ms(), id.seq());
     }
@@ -337,14 +336,17 @@ public final class ExcerptCodec {
     }
 
     private void waypoint(long generation, ArchiveTotals totals, int flags, Position key) {
-        Map<Integer, StripeCount> stripes = totals.stripes();
-        begin(waypointBytes(stripes.size()));
+        int[] stripes = totals.stripeNumbers();
+        begin(waypointBytes(stripes.length));
         to.putLong(totals.events).putLong(totals.earlierBytes).putLong(totals.fileBefore);
-        to.putInt(stripes.size());
-        stripes.forEach((stripe, count) -> to.putInt(stripe).putLong(count.lastOrdinal()));
+        to.putInt(stripes.length);
+        for (int stripe : stripes) {
+            to.putInt(stripe).putLong(totals.lastOrdinal(stripe));
+        }
         put(totals.producers.from());
         put(totals.producers.through());
-        for (StripeCount count : stripes.values()) {
+        for (int stripe : stripes) {
+StripeCount count = totals.of(stripe);
             to.putLong(count.uncounted()).putLong(count.events());
             to.putLong(count.lost()).putLong(count.voided());
         }

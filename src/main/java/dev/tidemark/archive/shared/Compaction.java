@@ -266,15 +266,15 @@ final class Compaction {
         }
         // A body without pieces is copied as it is, if it is readable and begins with a waypoint of this stream.
         byte[] body = recent.pieces().length == 0 ? excerpts.get(summary.parts().body()) : null;
-        if (body != null && Splice.before(recent.generation(), body) != null) {
+        if (body != null && Splice.ordinalBefore(recent.generation(), body) >= 0) {
             return Change.ofJoin(row, body, summary.parts());
         }
-        // Otherwise join all parts into a new body. `before -> false` means that loading never stops early.
+        // Otherwise join all parts into a new body.
         // log.outdated supplies the older parts that an unreadable body had replaced. packing() compresses small blocks
         // together, and drops all checkpoints of producers but the newest.
         RecentPart.Loaded loaded = recent.load(
                 summary.start(),
-                before -> false,
+                null,
                 excerpts::get,
                 queue.log().outdated,
                 splice -> splice.packing(summary.end().producersFrom()));

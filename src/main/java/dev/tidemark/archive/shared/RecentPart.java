@@ -66,14 +66,14 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
      * piece. Each begins with a waypoint, which has the totals before the part.
      *
      * @param floor the totals up to which no event is needed, for example because the folder has those events
-     * @param isEnough receives the totals before each part, and returns true to stop there
+     * @param isEnough receives the totals before each part, and returns true to stop there; null to load all parts
      * @param excerpts returns the content of an entry; null if that can't be read
      * @param outdated finds the older parts that an unreadable body had replaced
      * @param use configures the {@link Splice} that joins the parts
      */
     Loaded load(
             ArchiveTotals floor,
-            Predicate<ArchiveTotals> isEnough,
+            @Nullable Predicate<ArchiveTotals> isEnough,
             LongFunction<byte @Nullable []> excerpts,
             OutdatedParts outdated,
             UnaryOperator<Splice> use) {
@@ -88,20 +88,21 @@ record RecentPart(Generation generation, Summary summary, long[] pieces) {
         // `start` stays null until a part is reached below which nothing is needed.
         for (int i = entries.length - 1; i >= 0 && start == null; i--) {
             byte[] part = excerpts.apply(entries[i]);
-            ArchiveTotals before = part == null ? null : Splice.before(generation, part);
-            if (part == null || before == null) {
+            long ordinalBefore = part == null ? -1 : Splice.ordinalBefore(generation, part);
+            if (part == null || ordinalBefore < 0) {
                 lacksParts = true;
                 if (entries[i] == summary.parts().body()) {
                     standIn(outdated.below(entries[i], generation), parts);
                 }
-            } else if (before.lastOrdinal(0) < summary.count().lastOrdinal()) {
+            } else if (ordinalBefore < summary.count().lastOrdinal()) {
                 // The condition above skips a part that lies beyond the summary's end. The row may still list such a
                 // part after a loss has moved that end back.
                 parts.addFirst(part);
-                if (mayStop && before.lastOrdinal(0) <= floor.lastOrdinal(0)) {
+                if (mayStop && ordinalBefore <= floor.lastOrdinal(0)) {
                     start = floor;
-                } else if (mayStop && isEnough.test(before)) {
-                    start = before;
+                } else if (mayStop && isEnough != null) {
+                    ArchiveTotals before = Splice.before(generation, part);
+                    start = before != null && isEnough.test(before) ? before : null;
                 }
             }
         }

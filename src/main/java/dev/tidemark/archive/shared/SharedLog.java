@@ -1,5 +1,6 @@
 package dev.tidemark.archive.shared;
 
+import java.util.function.ObjLongConsumer;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
@@ -32,7 +33,6 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -414,9 +414,9 @@ final class SharedLog {
      */
     Map<Long, byte[]> excerpts(long[] rising) {
         Map<Long, byte[]> found = new HashMap<>();
-        Consumer<PayloadRead.Payload> keep = entry -> {
-            if (EntryHeader.skip(entry.bytes())) {
-                found.put(entry.id().ms(), rest(entry.bytes()));
+        ObjLongConsumer<ByteBuffer> keep = (bytes, entry) -> {
+            if (EntryHeader.skip(bytes)) {
+                found.put(entry, rest(bytes));
             }
         };
         for (int next = 0; next < rising.length; ) {

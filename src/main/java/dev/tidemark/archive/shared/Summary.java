@@ -4,12 +4,12 @@ import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.format.RollRule;
+import dev.tidemark.block.Pool;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.catalog.YoungStreams;
 import dev.tidemark.event.Finish;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +51,8 @@ import org.jspecify.annotations.Nullable;
  */
 record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrough, long ordinalBeforeLoss) {
     static final Summary EMPTY = new Summary(Parts.NONE, End.NONE, null, Position.ZERO, 0);
+
+    private static final Pool<BinaryFields> ENCODERS = new Pool<>(BinaryFields::new, dropped -> {});
 
     /**
      * The entries of the shared queue that hold the recent part: one body, and the pieces after it. Only the newest
@@ -163,7 +165,7 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
         }
 
         ArchiveTotals totals() {
-            ArchiveTotals totals = ArchiveTotals.of(last, Map.of(0, count));
+            ArchiveTotals totals = ArchiveTotals.of(last, count);
             totals.cycle = lastCycle;
             totals.producers.set(producersFrom, producersThrough);
             return totals;
@@ -301,8 +303,8 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
     }
 
     byte[] encode() {
-        BinaryFields to =
-                new BinaryFields().number(parts.body).number(parts.bodyBytes).number(end.folds);
+        BinaryFields to = ENCODERS.take().clear();
+        to.number(parts.body).number(parts.bodyBytes).number(end.folds);
         // A cycle is -1 if there is none, and the stored numbers are unsigned, so add 1.
         to.number(end.firstCycle + 1L).number(end.lastCycle + 1L);
         to.position(end.first).position(end.last);
@@ -323,7 +325,9 @@ record Summary(Parts parts, End end, @Nullable Base base, Position mayReachThrou
         if (base != null) {
             base.write(to);
         }
-        return to.end();
+        byte[] encoded = to.end();
+        ENCODERS.giveBack(to);
+        return encoded;
     }
 
     static Summary decode(byte[] encoded) {

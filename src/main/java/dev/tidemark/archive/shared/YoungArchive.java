@@ -556,17 +556,12 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
     /** Throws unless the ids rise, and all lie at or below {@code end}, the end of the slice's roll file. */
     private void check(List<Slice> slices, Position end) {
         Piece piece = unforced;
-        Position last = piece == null ? readableThrough() : piece.totals().last;
-        for (Slice slice : slices) {
-            for (int i = slice.from(); i < slice.to(); i++) {
-                Position next = slice.chunk().position(i);
-                if (!next.isAfter(last) || next.isAfter(end)) {
-                    throw new ArchiveException(
-                            ArchiveException.Kind.SLICE_REFUSED,
-                            "ids must rise within one roll file: " + next + " after " + last);
-                }
-                last = next;
-            }
+        Position before = piece == null ? readableThrough() : piece.totals().last;
+        Position last = slices.get(slices.size() - 1).last();
+        if (!Slice.rises(slices, before) || last.isAfter(end)) {
+            throw new ArchiveException(
+                    ArchiveException.Kind.SLICE_REFUSED,
+                    "ids must rise within one roll file: those up to " + last + " after " + before);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.tidemark.archive.store;
 
+import java.util.function.ObjLongConsumer;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
@@ -10,7 +11,6 @@ import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,30 +82,56 @@ public final class PayloadRead {
      * or before an event that a search finds faster.
      *
      * @param risingMs the events' ids, whose sequences are 0
-     * @param to gets each payload that is found
+     * @param to gets each payload that is found, which is valid only during the call, and the time of its id
      * @return the index of the first id that wasn't found
      */
-    public static int scan(ReaderLease lease, long[] risingMs, int from, Consumer<Payload> to) {
+    public static int scan(ReaderLease lease, long[] risingMs, int from, ObjLongConsumer<ByteBuffer> to) {
         ExcerptAddress start = new ArchiveSearch(lease).firstAbove(new Position(risingMs[from], 0).previous(), true);
         ExcerptReader reader = lease.reader();
         long count = lease.count(lease.fileOf(start.cycle()));
-        int next = from;
+        Scan scan = new Scan(risingMs, from, to);
         for (long index = start.index(); index < count && reader.read(start.cycle(), index) == Found.EXCERPT; index++) {
             Excerpt excerpt = reader.excerpt();
             long lastMs = excerpt.key().ms();
-            if (excerpt.hasEvents() && lastMs >= risingMs[next]) {
-                for (Payload payload : of(excerpt)) {
-                    if (next < risingMs.length && payload.id().ms() == risingMs[next]) {
-                        to.accept(payload);
-                        next++;
-                    }
-                }
+            if (excerpt.hasEvents() && lastMs >= risingMs[scan.next]) {
+                scan.take(excerpt);
             }
+            int next = scan.next;
             if (next == risingMs.length || risingMs[next] <= lastMs || risingMs[next] > lastMs + SCANNED_MAX) {
                 break;
             }
         }
-        return next;
+        return scan.next;
+    }
+
+    /** Picks the wanted events from the excerpts that it gets. */
+    private static final class Scan {
+        private final long[] risingMs;
+        private final ObjLongConsumer<ByteBuffer> to;
+        private int next;
+
+        Scan(long[] risingMs, int next, ObjLongConsumer<ByteBuffer> to) {
+            this.risingMs = risingMs;
+            this.next = next;
+            this.to = to;
+        }
+
+        void take(Excerpt excerpt) {
+            Block block = excerpt.block();
+            if (block != null) {
+                Excerpt.inflate(block, this::take);
+            } else if (excerpt.key().ms() == risingMs[next]) {
+                to.accept(ByteBuffer.wrap(excerpt.payload()), risingMs[next++]);
+            }
+        }
+
+        private void take(BlockRows rows) {
+            for (int i = 0; i < rows.count() && next < risingMs.length; i++) {
+                if (rows.ms(i) == risingMs[next]) {
+                    to.accept(rows.payload(i), risingMs[next++]);
+                }
+            }
+        }
     }
 
     /** All payloads of an excerpt that has events. */

@@ -11,7 +11,6 @@ import dev.tidemark.archive.queue.SearchMarks;
 import dev.tidemark.block.Block;
 import dev.tidemark.block.Pool;
 import dev.tidemark.event.StoredRequest;
-import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.Generation;
@@ -122,7 +121,7 @@ public final class SmallArchive {
         return read(() -> Position.ZERO, lease -> new ArchiveSearch(lease).entryOf(0, ordinal, after));
     }
 
-    /** Starts building an archive that continues after the given totals. */
+    /** Starts building an archive that continues after the given totals, which the appender takes over. */
     public static Appender after(Generation generation, ArchiveTotals before) {
         return new Appender(generation, before);
     }
@@ -141,7 +140,7 @@ public final class SmallArchive {
 
         private Appender(Generation generation, ArchiveTotals before) {
             this.generation = generation;
-            totals = before.copy();
+            totals = before;
             totals.count = 0;
             totals.end = 0;
         }
@@ -162,22 +161,25 @@ public final class SmallArchive {
         /** Appends events that rise above all earlier ones. */
         public void events(int cycle, List<Slice> slices) {
             roll(cycle);
-            for (SliceBlocks.Piece piece : SliceBlocks.of(slices)) {
-                Block block = piece.block();
-                if (block != null) {
-                    codec().block(block);
-                    write(block.count());
+            List<SliceBlocks.Piece> pieces = SliceBlocks.of(slices);
+            for (int p = 0; p < pieces.size(); p++) {
+                write(pieces.get(p));
+            }
+        }
+
+        private void write(SliceBlocks.Piece piece) {
+            Block block = piece.block();
+            if (block != null) {
+                codec().block(block);
+                write(block.count());
+            }
+            for (int s = 0; s < piece.events().size(); s++) {
+                Slice slice = piece.events().get(s);
+                for (int i = slice.from(); block == null && i < slice.to(); i++) {
+                    codec().event(slice.chunk(), i);
+                    write(1);
                 }
-                for (Slice slice : piece.events()) {
-                    Chunk chunk = slice.chunk();
-                    for (int i = slice.from(); i < slice.to(); i++) {
-                        if (block == null) {
-                            codec().event(chunk, i);
-                            write(1);
-                        }
-                        totals.event(chunk.position(i), 0, chunk.ordinal(i), chunk.extras(i));
-                    }
-                }
+                totals.events(slice);
             }
         }
 

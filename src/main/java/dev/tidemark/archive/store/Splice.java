@@ -1,10 +1,8 @@
 package dev.tidemark.archive.store;
 
-import dev.tidemark.archive.StripeCount;
 import dev.tidemark.archive.format.ArchiveTotals;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.block.Block;
-import dev.tidemark.block.BlockRows;
 import dev.tidemark.block.Pool;
 import dev.tidemark.event.chunk.Chunk;
 import dev.tidemark.event.chunk.ChunkBuilder;
@@ -32,8 +30,14 @@ public final class Splice {
 
     private static final int SMALL_BYTES = 16 << 10;
 
-    /** Slabs for {@link #waiting}. A compaction would otherwise grow a new one for each stream. */
-    private static final Pool<byte[]> SLABS = new Pool<>(() -> new byte[64 << 10], dropped -> {});
+    private static final int BUILDER_BYTES = 64 << 10;
+
+    /**
+     * Builders for {@link #waiting}. A compaction would otherwise grow a new one for each stream. Their generation, which takes any id, is
+     * in no excerpt.
+     */
+    private static final Pool<ChunkBuilder> BUILDERS =
+            new Pool<>(() -> new ChunkBuilder(new Generation(Long.MIN_VALUE), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
 
     private static final Pool<Excerpt> EXCERPTS = new Pool<>(Excerpt::new, dropped -> {});
 
@@ -54,11 +58,8 @@ public final class Splice {
      */
     private @Nullable Position checkpointsFrom;
 
-    /** Events that were unpacked, and wait to be compressed together by {@link #flush}. */
-    private ChunkBuilder waiting;
-
-    /** The slab that {@link #waiting} has borrowed; null if it has none. */
-    private byte @Nullable [] slab;
+    /** Events that were unpacked, and wait to be compressed together by {@link #flush}; null if there are none. */
+    private @Nullable ChunkBuilder waiting;
 
     /** The number of the day or hour of the roll file in which a folder would store the current excerpts. */
     private int cycle;
@@ -73,18 +74,15 @@ public final class Splice {
     /** @param before the totals after which the result begins; events that they count are skipped */
     public Splice(Generation generation, ArchiveTotals before) {
         this.generation = generation;
-        archive = SmallArchive.after(generation, before);
+        archive = SmallArchive.after(generation, before.copy());
         start = before.last;
-        waiting = new ChunkBuilder(generation, 0);
     }
 
     /** The totals before a part; null if the part has another form, or belongs to another stream. */
     public static @Nullable ArchiveTotals before(Generation generation, byte[] part) {
         Excerpt first = EXCERPTS.take();
         try {
-            if (SmallArchive.load(part, 0, first) == 0
-                    || !first.isWaypoint()
-                    || first.generation() != generation.number()) {
+            if (!loadsWaypoint(generation, part, first)) {
                 return null;
             }
             ArchiveTotals before = new ArchiveTotals();
@@ -94,6 +92,18 @@ public final class Splice {
         } finally {
             giveBack(first);
         }
+    }
+
+    /** The last ordinal in {@link #before}; -1 if that is null. */
+    public static long ordinalBefore(Generation generation, byte[] part) {
+        Excerpt first = EXCERPTS.take();
+        long ordinal = loadsWaypoint(generation, part, first) ? first.lastOrdinalBefore() : -1;
+        giveBack(first);
+        return ordinal;
+    }
+
+    private static boolean loadsWaypoint(Generation generation, byte[] part, Excerpt into) {
+        return SmallArchive.load(part, 0, into) > 0 && into.isWaypoint() && into.generation() == generation.number();
     }
 
     private static void giveBack(Excerpt used) {
@@ -119,7 +129,7 @@ public final class Splice {
 
     /** Adds the next part, up to its first damaged excerpt. */
     public void add(byte[] part) {
-        Chunk unpacked = waiting.isEmpty() ? null : waiting.view();
+        Chunk unpacked = waiting == null ? null : waiting.view();
         known = unpacked == null ? archive.totals().last : unpacked.last();
         knownOrdinal = unpacked == null ? archive.totals().lastOrdinal(0) : unpacked.ordinal(unpacked.count() - 1);
         for (int at = 0, length; (length = SmallArchive.load(part, at, excerpt)) > 0; at += length) {
@@ -149,7 +159,7 @@ public final class Splice {
             flush();
             cycle = excerpt.cycle();
         }
-        long before = excerpt.stripesBefore().getOrDefault(0, StripeCount.NONE).lastOrdinal();
+        long before = excerpt.lastOrdinalBefore();
         // For example, the result ends with ordinal 70, and this part begins after 75. The part with 71 to 75 is
         // missing. Its gap reaches to the event that the waypoint names, and is never empty.
         if (beginsPart && before > knownOrdinal) {
@@ -179,18 +189,17 @@ public final class Splice {
 
     /** Adds the new events of the current excerpt to {@link #waiting}. */
     private void unpack(@Nullable Block block) {
-        if (slab == null) {
-            slab = SLABS.take();
-            waiting = ChunkBuilder.over(slab, generation, SMALL_EVENTS);
-        }
+        ChunkBuilder to = waiting == null ? BUILDERS.take() : waiting;
+        waiting = to;
         if (block == null) {
-            excerpt.addTo(waiting);
+            excerpt.addTo(to);
             return;
         }
-        BlockRows rows = Excerpt.inflate(block);
-        for (int i = rows.firstAfter(known); i < rows.count(); i++) {
-            rows.addTo(waiting, i);
-        }
+        Excerpt.inflate(block, rows -> {
+            for (int i = rows.firstAfter(known); i < rows.count(); i++) {
+                rows.addTo(to, i);
+            }
+        });
     }
 
     /** Copies a record of lost or void ordinals, as far as the result doesn't account for them yet. */
@@ -228,11 +237,14 @@ public final class Splice {
     }
 
     private void flush() {
-        if (slab != null) {
-            archive.events(cycle, List.of(waiting.view().slice()));
-            SLABS.giveBack(slab);
-            slab = null;
-            waiting = new ChunkBuilder(generation, 0);
+        ChunkBuilder unpacked = waiting;
+        if (unpacked != null) {
+            archive.events(cycle, List.of(unpacked.view().slice()));
+            waiting = null;
+            if (unpacked.heapBytes() <= 4 * BUILDER_BYTES) {
+                unpacked.clear();
+                BUILDERS.giveBack(unpacked);
+            }
         }
     }
 }

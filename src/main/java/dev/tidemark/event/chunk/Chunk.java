@@ -104,6 +104,13 @@ public final class Chunk {
         return Position.compare(columns.ms[i], columns.seq[i], position.ms(), position.seq()) > 0;
     }
 
+    /** True if an event's entry id differs from its id. */
+    public boolean hasOwnEntry(int i) {
+        return columns.entryMs != null
+                && columns.entrySeq != null
+                && (columns.entryMs[i] != columns.ms[i] || columns.entrySeq[i] != columns.seq[i]);
+    }
+
     /** Position of the entry id. */
     public Position entry(int i) {
         return columns.entryMs == null || columns.entrySeq == null

@@ -317,6 +317,13 @@ public final class ChunkBuilder {
         columns = new Columns(columns, events, slabLength, slab, wanted);
     }
 
+    /** Drops the events, and keeps the arrays. No earlier view may be used afterwards. */
+    public void clear() {
+        count = 0;
+        slabLength = 0;
+        blocks = List.of();
+    }
+
     /** The events so far. Later additions don't change this chunk. */
     public Chunk view() {
         return new Chunk(columns, count, slabLength, blocks);

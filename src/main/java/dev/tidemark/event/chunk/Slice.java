@@ -32,7 +32,12 @@ public record Slice(Chunk chunk, int from, int to) {
     }
 
     public Position last() {
-        return to == chunk.count() ? chunk.last() : chunk.position(to - 1);
+        return position(to - 1);
+    }
+
+    /** The id at an index of the chunk. The chunk's last id is always the same object. */
+    public Position position(int i) {
+        return i == chunk.count() - 1 ? chunk.last() : chunk.position(i);
     }
 
     /** Bytes of the events' JSON objects. */
@@ -73,6 +78,23 @@ public record Slice(Chunk chunk, int from, int to) {
     public static List<Slice> through(List<Slice> slices, Position position) {
         boolean all = slices.isEmpty() || !slices.get(slices.size() - 1).last().isAfter(position);
         return all ? slices : parts(slices, slice -> slice.through(position));
+    }
+
+    /** True if each event's id is above the one before it, and the first one above {@code position}. */
+    public static boolean rises(List<Slice> slices, Position position) {
+        long ms = position.ms();
+        long seq = position.seq();
+        for (int s = 0; s < slices.size(); s++) {
+            Slice slice = slices.get(s);
+            for (int i = slice.from; i < slice.to; i++) {
+                if (Position.compare(slice.chunk.ms(i), slice.chunk.seq(i), ms, seq) <= 0) {
+                    return false;
+                }
+                ms = slice.chunk.ms(i);
+                seq = slice.chunk.seq(i);
+            }
+        }
+        return true;
     }
 
     private static List<Slice> parts(List<Slice> slices, UnaryOperator<Slice> part) {

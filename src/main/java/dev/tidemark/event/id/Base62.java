@@ -47,6 +47,19 @@ final class Base62 {
         }
     }
 
+    /** Like {@link #writeUnsigned}, at the end of a text. */
+    static StringBuilder append(long number, StringBuilder to) {
+        int at = to.length();
+        to.setLength(at + DIGITS);
+        long rest = number;
+        for (int i = at + DIGITS - 1; i >= at; i--) {
+            long higher = Long.divideUnsigned(rest, 62);
+            to.setCharAt(i, (char) ALPHABET[(int) (rest - higher * 62)]);
+            rest = higher;
+        }
+        return to;
+    }
+
     /** The eleven digits of {@code number}. */
     static String text(long number) {
         byte[] digits = new byte[DIGITS];

@@ -133,4 +133,9 @@ public record EventId(long number) implements Comparable<EventId> {
     public String toString() {
         return PREFIX + Base62.text(number);
     }
+
+    /** Appends the text, and returns {@code to}. */
+    public StringBuilder appendTo(StringBuilder to) {
+        return Base62.append(number, to.append(PREFIX));
+    }
 }

@@ -77,4 +77,9 @@ public record Generation(long number) {
         Base62.writeUnsigned(number, digits, 0);
         return new String(digits, java.nio.charset.StandardCharsets.US_ASCII);
     }
+
+    /** Appends the text, and returns {@code to}. */
+    public StringBuilder appendTo(StringBuilder to) {
+        return Base62.append(number, to);
+    }
 }

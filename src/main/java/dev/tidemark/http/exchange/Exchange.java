@@ -244,7 +244,8 @@ public final class Exchange {
             refuse(peer.backPressure.clients().refusal(MemoryUse.RESPONSES));
             return;
         }
-        respondWith(status, Accept.JSON.mediaType, json.ascii("\n").buffer());
+        byte[] bytes = edge.responseBuffer.detached(json.ascii("\n"));
+        respondWith(status, Accept.JSON.mediaType, VertxBuffers.wrap(Unpooled.wrappedBuffer(bytes, 0, json.length())));
     }
 
     public void respondWith(int status, CharSequence contentType, Buffer content) {
@@ -281,7 +282,7 @@ public final class Exchange {
     }
 
     /**
-     * Returns an empty buffer for about this many bytes. Other responses reuse the buffer, so pass it to {@link #piece} or {@link #last} in this step of the
+     * Returns an empty buffer for about this many bytes. Other responses reuse the buffer, so pass it to {@link #json}, {@link #piece} or {@link #last} in this step of the
      * event loop.
      */
     public JsonOut buffer(long bytes) {

@@ -3,9 +3,9 @@ package dev.tidemark.http.exchange;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.ingest.ProducerHeaders;
+import io.netty.util.AsciiString;
 import io.vertx.core.MultiMap;
 import io.vertx.core.http.HttpHeaders;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The names of the headers that appends and tails read. Each name caches its hash, so that looking up an absent header costs next to nothing. */
@@ -39,11 +39,22 @@ public final class RequestHeader {
         if (!headers.contains(name)) {
             return null;
         }
-        List<String> all = headers.getAll(name);
-        if (all.size() > 1) {
-            throw Problem.badRequest("header " + name + " is given " + all.size() + " times; allowed is once");
+        int count = count(headers, name);
+        if (count > 1) {
+            throw Problem.badRequest("header " + name + " is given " + count + " times; allowed is once");
         }
-        return all.get(0);
+        return headers.get(name);
+    }
+
+    private static int count(MultiMap headers, CharSequence name) {
+        if (!(headers instanceof io.netty.handler.codec.http.HttpHeaders raw)) {
+            return headers.getAll(name).size();
+        }
+        int count = 0;
+        for (var all = raw.iteratorCharSequence(); all.hasNext(); ) {
+            count += AsciiString.contentEqualsIgnoreCase(all.next().getKey(), name) ? 1 : 0;
+        }
+        return count;
     }
 
     /** The values of a header that may be repeated, with commas between them; null if the header is absent. */

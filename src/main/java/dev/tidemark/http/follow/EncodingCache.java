@@ -9,9 +9,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +31,8 @@ public final class EncodingCache {
         SERVER_SENT
     }
 
+    private static final int FORMS = Form.values().length;
+
     private final FollowMetrics metrics;
     private final WebSocketFrames compression = new WebSocketFrames();
     /** The encoded lists, most recently used first. */
@@ -50,7 +50,8 @@ public final class EncodingCache {
         /** The name in the batches; null for none. */
         private final @Nullable StreamName stream;
 
-        private final Map<Form, ByteBuf> forms = new EnumMap<>(Form.class);
+        /** By the ordinal of the form. */
+private final @Nullable ByteBuf[] forms = new ByteBuf[FORMS];
 
         Encoded(@Nullable StreamName stream, List<Slice> list) {
             this.stream = stream;
@@ -85,9 +86,10 @@ public final class EncodingCache {
         return in(Form.SERVER_SENT, of(stream, events), allocator);
     }
 
+    @SuppressWarnings("EnumOrdinal") // an EnumMap would be two objects for each event
     private ByteBuf in(Form form, Encoded encoded, ByteBufAllocator allocator) {
         List<Slice> events = encoded.list;
-        ByteBuf bytes = encoded.forms.get(form);
+        ByteBuf bytes = encoded.forms[form.ordinal()];
         if (bytes == null) {
             bytes = switch (form) {
                 case FRAMES -> EventWriter.frames(events, allocator);
@@ -101,7 +103,7 @@ public final class EncodingCache {
                                     : EventWriter.serverSentBatches(encoded.stream, events),
                             allocator);
             };
-            encoded.forms.put(form, bytes);
+            encoded.forms[form.ordinal()] = bytes;
             if (form != Form.COMPRESSED_FRAMES && form != Form.COMPRESSED_BATCHES) {
                 metrics.encoded.add(Slice.count(events));
             }
@@ -140,9 +142,11 @@ public final class EncodingCache {
     }
 
     private void release(Encoded encoded) {
-        for (ByteBuf bytes : encoded.forms.values()) {
-            cachedBytes -= bytes.readableBytes();
-            bytes.release();
+        for (ByteBuf bytes : encoded.forms) {
+            if (bytes != null) {
+                cachedBytes -= bytes.readableBytes();
+                bytes.release();
+            }
         }
     }
 

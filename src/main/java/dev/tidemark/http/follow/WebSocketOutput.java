@@ -173,7 +173,8 @@ final class WebSocketOutput implements ConnectionOutput {
         if (closing) {
             frames.release();
         } else {
-            var unused = channel.writeAndFlush(frames);
+            // Unlike the channel's own void promise, this one ignores a failure. The channel closes then anyway.
+            var unused = channel.writeAndFlush(frames, channel.channel().unsafe().voidPromise());
         }
     }
 

@@ -94,13 +94,15 @@ public final class EventWriter {
      */
     public static ByteBuf frames(List<Slice> events, ByteBufAllocator allocator) {
         long bytes = 0;
-        for (Slice slice : events) {
+        for (int s = 0; s < events.size(); s++) {
+            Slice slice = events.get(s);
             for (int i = slice.from(); i < slice.to(); i++) {
                 bytes += WebSocketFrames.bytes(eventFrameLength(slice.chunk(), i));
             }
         }
         ByteBuf out = allocator.directBuffer(Math.toIntExact(bytes));
-        for (Slice slice : events) {
+        for (int s = 0; s < events.size(); s++) {
+            Slice slice = events.get(s);
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
                 WebSocketFrames.writeTextHead(out, eventFrameLength(chunk, i));

@@ -265,6 +265,9 @@ public final class AppendQueue {
      * known.
      */
     public boolean followsUnknownOutcome(PendingAppend append) {
+        if (inFlight.peek() == append) {
+            return false;
+        }
         for (PendingAppend before : inFlight) {
             if (before == append) {
                 return false;

@@ -51,6 +51,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
     private final BooleanSupplier mayPack;
     private final @Nullable BooleanSupplier mayPackLong;
     private final PackQueue packs;
+    private final ArgumentText text = new ArgumentText();
 
     /**
      * @param appendSha1 name of the loaded script {@link Scripts#APPEND}
@@ -93,7 +94,7 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
         long packed = entries.packedBefore();
         Request request;
         if (events.size() == 1) {
-            request = Request.cmd(Command.XADD).arg(key(stripe)).arg(NOMKSTREAM);
+            request = Request.cmd(Command.XADD).arg(ArgumentText.utf8(names.live(stripe, text.begin()))).arg(NOMKSTREAM);
             EntryCodec.addEntry(events.get(0), request);
             if (packed > 0) {
                 request.arg(EntryCodec.packedName()).arg(Digits.of(packed));

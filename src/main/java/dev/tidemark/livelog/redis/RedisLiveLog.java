@@ -293,20 +293,23 @@ public final class RedisLiveLog implements LiveLog {
 
     @Override
     public Future<Void> copySeam(StreamId stream, Position watermark) {
-        return send(setSeam(stream, watermark)).mapEmpty();
+        return send(setSeam(stream, watermark, new ArgumentText())).mapEmpty();
     }
 
     @Override
     public Future<Void> copySeams(Map<StreamId, Position> watermarks) {
         return use(redis -> {
             List<Future<?>> responses = new ArrayList<>(watermarks.size());
-            watermarks.forEach((stream, watermark) -> responses.add(redis.link.send(setSeam(stream, watermark))));
+            ArgumentText text = new ArgumentText();
+watermarks.forEach((stream, watermark) -> responses.add(redis.link.send(setSeam(stream, watermark, text))));
             return Future.join(responses).mapEmpty();
         });
     }
 
-    private Request setSeam(StreamId stream, Position watermark) {
-        return Request.cmd(Command.SET).arg(keys.archived(stream.name())).arg(LiveLogKeys.seamText(stream, watermark));
+    private Request setSeam(StreamId stream, Position watermark, ArgumentText text) {
+        return Request.cmd(Command.SET)
+                .arg(ArgumentText.utf8(keys.archived(stream.name(), text.begin())))
+                .arg(ArgumentText.utf8(LiveLogKeys.seamText(stream, watermark, text.begin())));
     }
 
     @Override
