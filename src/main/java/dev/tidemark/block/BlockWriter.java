@@ -99,7 +99,7 @@ public final class BlockWriter implements AutoCloseable {
     /** Adds an event of a chunk, like {@link #add(int, Event)}. */
     public void add(Chunk chunk, int i) {
         Position id = chunk.position(i);
-addPosition(chunk.stripe(i), id, chunk.hasOwnEntry(i) ? chunk.entry(i) : id, chunk.ordinal(i));
+        addPosition(chunk.stripe(i), id, chunk.hasOwnEntry(i) ? chunk.entry(i) : id, chunk.ordinal(i));
         describe(chunk.time(i), chunk.late(i), chunk.type(i), chunk.extras(i), chunk.payloadLength(i));
         payloads.bytes(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
     }

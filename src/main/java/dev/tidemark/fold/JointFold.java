@@ -116,7 +116,8 @@ final class JointFold {
             // Complete by now. Throws if this slice wasn't written.
             member.force.done().join();
             int events = Slice.count(member.slice);
-            OrdinalSet archived = OrdinalSet.through(member.fold.accounted().get(0).through() + events);
+            OrdinalSet archived =
+                    OrdinalSet.through(member.fold.accounted().get(0).through() + events);
             cycle.publish(member.fold, member.slice, List.of(archived));
             return Future.succeededFuture(events);
         } catch (CompletionException failed) {

@@ -139,8 +139,8 @@ class BlockTest {
             assertTrue(stored.length < 1_000);
             for (Zstd.Engine reader : engines) {
                 byte[] to = new byte[body.length + 1];
-reader.inflate(stored, 7, to, body.length);
-assertArrayEquals(body, Arrays.copyOf(to, body.length));
+                reader.inflate(stored, 7, to, body.length);
+                assertArrayEquals(body, Arrays.copyOf(to, body.length));
                 assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length - 1));
                 assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length + 1));
                 assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, to, body.length));

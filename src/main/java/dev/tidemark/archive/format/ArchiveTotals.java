@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
 public final class ArchiveTotals {
     private static final int[] ONLY_FIRST = {0};
 
-
     /** File of the last excerpt, or {@link RollFiles#NONE}. */
     public int cycle = RollFiles.NONE;
     /** Number of excerpts in that file. */

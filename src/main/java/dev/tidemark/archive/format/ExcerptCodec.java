@@ -213,7 +213,13 @@ public final class ExcerptCodec {
     public void event(Chunk chunk, int i) {
         begin(bytesMax(chunk, i));
         Position id = chunk.position(i);
-        int flags = describe(id, chunk.hasOwnEntry(i) ? chunk.entry(i) : id, chunk.ordinal(i), chunk.time(i), chunk.type(i), chunk.extras(i));
+        int flags = describe(
+                id,
+                chunk.hasOwnEntry(i) ? chunk.entry(i) : id,
+                chunk.ordinal(i),
+                chunk.time(i),
+                chunk.type(i),
+                chunk.extras(i));
         to.put(chunk.slab(), chunk.payloadStart(i), chunk.payloadLength(i));
         finish(EVENT, flags | (chunk.late(i) ? LATE : 0), chunk.stripe(i), id.ms(), id.seq());
     }
@@ -346,7 +352,7 @@ public final class ExcerptCodec {
         put(totals.producers.from());
         put(totals.producers.through());
         for (int stripe : stripes) {
-StripeCount count = totals.of(stripe);
+            StripeCount count = totals.of(stripe);
             to.putLong(count.uncounted()).putLong(count.events());
             to.putLong(count.lost()).putLong(count.voided());
         }

@@ -1,6 +1,5 @@
 package dev.tidemark.archive.shared;
 
-import java.util.function.ObjLongConsumer;
 import dev.tidemark.archive.ArchiveAppender;
 import dev.tidemark.archive.ArchiveCopy;
 import dev.tidemark.archive.ArchiveException;
@@ -33,6 +32,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package dev.tidemark.archive.store;
 
-import java.util.function.ObjLongConsumer;
 import dev.tidemark.archive.format.Excerpt;
 import dev.tidemark.archive.queue.ExcerptAddress;
 import dev.tidemark.archive.queue.ExcerptReader;
@@ -11,6 +10,7 @@ import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -36,8 +36,8 @@ public final class Splice {
      * Builders for {@link #waiting}. A compaction would otherwise grow a new one for each stream. Their generation, which takes any id, is
      * in no excerpt.
      */
-    private static final Pool<ChunkBuilder> BUILDERS =
-            new Pool<>(() -> new ChunkBuilder(new Generation(Long.MIN_VALUE), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
+    private static final Pool<ChunkBuilder> BUILDERS = new Pool<>(
+            () -> new ChunkBuilder(new Generation(Long.MIN_VALUE), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
 
     private static final Pool<Excerpt> EXCERPTS = new Pool<>(Excerpt::new, dropped -> {});
 

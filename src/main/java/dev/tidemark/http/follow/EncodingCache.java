@@ -51,7 +51,7 @@ public final class EncodingCache {
         private final @Nullable StreamName stream;
 
         /** By the ordinal of the form. */
-private final @Nullable ByteBuf[] forms = new ByteBuf[FORMS];
+        private final @Nullable ByteBuf[] forms = new ByteBuf[FORMS];
 
         Encoded(@Nullable StreamName stream, List<Slice> list) {
             this.stream = stream;

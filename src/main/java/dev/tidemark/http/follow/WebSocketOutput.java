@@ -174,7 +174,8 @@ final class WebSocketOutput implements ConnectionOutput {
             frames.release();
         } else {
             // Unlike the channel's own void promise, this one ignores a failure. The channel closes then anyway.
-            var unused = channel.writeAndFlush(frames, channel.channel().unsafe().voidPromise());
+            var unused =
+                    channel.writeAndFlush(frames, channel.channel().unsafe().voidPromise());
         }
     }
 

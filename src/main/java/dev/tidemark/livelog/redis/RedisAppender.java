@@ -94,7 +94,9 @@ final class RedisAppender extends RedisRanges implements StripeAppender {
         long packed = entries.packedBefore();
         Request request;
         if (events.size() == 1) {
-            request = Request.cmd(Command.XADD).arg(ArgumentText.utf8(names.live(stripe, text.begin()))).arg(NOMKSTREAM);
+            request = Request.cmd(Command.XADD)
+                    .arg(ArgumentText.utf8(names.live(stripe, text.begin())))
+                    .arg(NOMKSTREAM);
             EntryCodec.addEntry(events.get(0), request);
             if (packed > 0) {
                 request.arg(EntryCodec.packedName()).arg(Digits.of(packed));

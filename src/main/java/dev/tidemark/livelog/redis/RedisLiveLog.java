@@ -301,7 +301,7 @@ public final class RedisLiveLog implements LiveLog {
         return use(redis -> {
             List<Future<?>> responses = new ArrayList<>(watermarks.size());
             ArgumentText text = new ArgumentText();
-watermarks.forEach((stream, watermark) -> responses.add(redis.link.send(setSeam(stream, watermark, text))));
+            watermarks.forEach((stream, watermark) -> responses.add(redis.link.send(setSeam(stream, watermark, text))));
             return Future.join(responses).mapEmpty();
         });
     }
