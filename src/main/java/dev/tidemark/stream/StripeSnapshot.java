@@ -98,8 +98,8 @@ public record StripeSnapshot(
             return Long.MAX_VALUE;
         }
         Chunk chunk = chunks.get(first);
-        Position oldest = chunk.position(chunk.firstAfter(position));
-        return oldest.isAfter(chunks.sealedThrough()) ? Long.MAX_VALUE : oldest.ms();
+        int oldest = chunk.firstAfter(position);
+        return chunk.isAfter(oldest, chunks.sealedThrough()) ? Long.MAX_VALUE : chunk.ms(oldest);
     }
 
     /** Like {@link #oldestSealedMsAfter}, but includes the events that aren't sealed. */

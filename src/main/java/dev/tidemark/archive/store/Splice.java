@@ -33,11 +33,11 @@ public final class Splice {
     private static final int BUILDER_BYTES = 64 << 10;
 
     /**
-     * Builders for {@link #waiting}. A compaction would otherwise grow a new one for each stream. Their generation, which takes any id, is
-     * in no excerpt.
+     * Builders for {@link #waiting} of managed streams. A compaction would otherwise grow a new one for each stream.
+     * Their generation is in no excerpt.
      */
     private static final Pool<ChunkBuilder> BUILDERS = new Pool<>(
-            () -> new ChunkBuilder(new Generation(Long.MIN_VALUE), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
+            () -> new ChunkBuilder(new Generation(1), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
 
     private static final Pool<Excerpt> EXCERPTS = new Pool<>(Excerpt::new, dropped -> {});
 
@@ -189,8 +189,10 @@ public final class Splice {
 
     /** Adds the new events of the current excerpt to {@link #waiting}. */
     private void unpack(@Nullable Block block) {
-        ChunkBuilder to = waiting == null ? BUILDERS.take() : waiting;
-        waiting = to;
+        if (waiting == null) {
+            waiting = generation.isAdopted() ? new ChunkBuilder(generation, 0) : BUILDERS.take();
+        }
+        ChunkBuilder to = waiting;
         if (block == null) {
             excerpt.addTo(to);
             return;
@@ -241,7 +243,7 @@ public final class Splice {
         if (unpacked != null) {
             archive.events(cycle, List.of(unpacked.view().slice()));
             waiting = null;
-            if (unpacked.heapBytes() <= 4 * BUILDER_BYTES) {
+            if (!generation.isAdopted() && unpacked.heapBytes() <= 4 * BUILDER_BYTES) {
                 unpacked.clear();
                 BUILDERS.giveBack(unpacked);
             }

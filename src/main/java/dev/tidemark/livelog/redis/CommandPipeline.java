@@ -1,8 +1,11 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.runtime.VertxContexts;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.AsyncResult;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -38,6 +41,7 @@ final class CommandPipeline implements CommandSender {
     private final Handler<Throwable> onFailure;
     private final Runnable flush = this::flush;
     private final ArrayDeque<Handler<AsyncResult<Response>>> waiting = new ArrayDeque<>();
+    private final ShortResponses shortResponses;
     private @Nullable ByteBuf unsent;
 
     /**
@@ -46,23 +50,34 @@ final class CommandPipeline implements CommandSender {
      * @param pushes receives Redis's push messages; null if none are wanted
      * @param onFailure called if a write fails
      */
-    CommandPipeline(RedisConnection connection, @Nullable Handler<Response> pushes, Handler<Throwable> onFailure) {
+    CommandPipeline(Context context, RedisConnection connection, @Nullable Handler<Response> pushes, Handler<Throwable> onFailure) {
         this.socket = socketOf(connection);
         this.onFailure = onFailure;
+                shortResponses = new ShortResponses(task -> VertxContexts.dispatch(context, task), this::respond, flush);
         // Commands that responses have caused leave before the loop's other tasks, so that Redis has work meanwhile.
         socket.readCompletionHandler(read -> flush());
+        if (pushes == null) {
+            ChannelHandlerContext channel = socket.channelHandlerContext();
+            channel.pipeline().addBefore(channel.name(), null, shortResponses);
+        }
         // The client passes on each message for which it has no command of its own.
         connection.handler(message -> {
             if (pushes != null && message != null && message.type() == ResponseType.PUSH) {
                 pushes.handle(message);
-            } else if (!waiting.isEmpty()) {
-                waiting.remove()
-                        .handle(
-                                message instanceof Throwable error
-                                        ? Future.failedFuture(error)
-                                        : Future.succeededFuture(message));
+            } else {
+                respond(message);
             }
         });
+    }
+
+    private void respond(@Nullable Response response) {
+        Handler<AsyncResult<Response>> next = waiting.poll();
+        if (next != null) {
+            if (waiting.isEmpty()) {
+                shortResponses.allResponded();
+            }
+            next.handle(response instanceof Throwable error ? Future.failedFuture(error) : Future.succeededFuture(response));
+        }
     }
 
     private static NetSocketInternal socketOf(RedisConnection connection) {

@@ -115,10 +115,10 @@ public record RedisFacts(
      */
     static RedisFacts of(String info, String appendfsync) {
         Map<String, String> lines = new HashMap<>();
-        for (String line : info.split("\\R", -1)) {
-            String[] parts = line.split(":", 2);
-            lines.putIfAbsent(parts[0], parts[parts.length - 1]);
-        }
+        info.lines().forEach(line -> {
+            int colon = line.indexOf(':');
+            lines.putIfAbsent(colon < 0 ? line : line.substring(0, colon), line.substring(colon + 1));
+        });
         String version = lines.getOrDefault("redis_version", UNKNOWN);
         return new RedisFacts(
                 lines.containsKey("valkey_version") ? "Valkey " + lines.get("valkey_version") : "Redis " + version,

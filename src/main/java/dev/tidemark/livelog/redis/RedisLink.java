@@ -89,7 +89,7 @@ public final class RedisLink {
                 cause -> VertxContexts.emit(context, String.valueOf(cause.getMessage()), this::lost);
         pipeline = TracedCommands.ARE_WANTED
                 ? new TracedCommands(connection, pushes, onFailure)
-                : new CommandPipeline(connection, pushes, onFailure);
+                : new CommandPipeline(context, connection, pushes, onFailure);
     }
 
     /**
