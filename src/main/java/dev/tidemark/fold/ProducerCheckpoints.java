@@ -165,7 +165,8 @@ final class ProducerCheckpoints {
 
     private static List<Found> find(List<Slice> slices) {
         List<Found> found = new ArrayList<>();
-        for (Slice slice : slices) {
+        for (int s = 0; s < slices.size(); s++) {
+            Slice slice = slices.get(s);
             Chunk chunk = slice.chunk();
             for (int i = slice.from(); i < slice.to(); i++) {
                 if (chunk.extras(i) != null) {

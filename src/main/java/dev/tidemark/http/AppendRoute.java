@@ -94,11 +94,13 @@ final class AppendRoute {
     }
 
     static ProducerHeaders producer(Exchange exchange) {
-        return new ProducerHeaders(
-                exchange.onlyHeader(RequestHeader.PRODUCER_ID),
-                exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH),
-                exchange.onlyHeader(RequestHeader.PRODUCER_SEQ),
-                exchange.onlyHeader(RequestHeader.IDEMPOTENCY_KEY));
+        String id = exchange.onlyHeader(RequestHeader.PRODUCER_ID);
+        String epoch = exchange.onlyHeader(RequestHeader.PRODUCER_EPOCH);
+        String seq = exchange.onlyHeader(RequestHeader.PRODUCER_SEQ);
+        String key = exchange.onlyHeader(RequestHeader.IDEMPOTENCY_KEY);
+        return id == null && epoch == null && seq == null && key == null
+                ? ProducerHeaders.NONE
+                : new ProducerHeaders(id, epoch, seq, key);
     }
 
     private void append(Exchange exchange, AppendRequest request, boolean ids) {

@@ -331,11 +331,18 @@ final class StreamWriter {
         return new Cursor(generation, Position.min(through, stream.finalThrough()), floors);
     }
 
+    private static List<EventId> idsOf(List<Position> positions) {
+        if (positions.size() == 1) {
+            return List.of(EventId.of(positions.get(0)));
+        }
+        EventId[] ids = new EventId[positions.size()];
+        Arrays.setAll(ids, i -> EventId.of(positions.get(i)));
+        return List.of(ids);
+    }
+
     private static AppendResult result(
             LiveStream stream, int stripe, Request request, Appends.Appended appended, boolean complete) {
-        EventId[] given = new EventId[appended.ids().size()];
-        Arrays.setAll(given, i -> EventId.of(appended.ids().get(i)));
-        List<EventId> ids = List.of(given);
+        List<EventId> ids = idsOf(appended.ids());
         Cursor cursor = cursorAfter(stream, stripe, appended);
         String ack = request.archived() && complete ? "archived" : "live";
         String hint = request.hint() == null ? TimeHint.of(request.events(), ids) : request.hint();

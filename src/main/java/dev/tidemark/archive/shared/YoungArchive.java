@@ -486,7 +486,8 @@ final class YoungArchive implements ArchiveAppender, ArchiveCopy.Source {
 
     @Override
     public Position sliceEnd(Position first) {
-        return dispatch(folder -> folder.sliceEnd(first), now -> rule(now.row).last(cycleFor(now, first)));
+        Seen now = seen();
+        return now == null ? folder().sliceEnd(first) : rule(now.row).last(cycleFor(now, first));
     }
 
     /** The roll file (cycle) that a folder would use for an event; never one before that of the last excerpt. */
