@@ -3,6 +3,7 @@ package dev.tidemark.block;
 import dev.tidemark.event.id.Position;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +62,11 @@ public final class Block {
 
     private static final Pool<byte[]> BODIES = new Pool<>(() -> new byte[96 << 10], dropped -> {});
 
-    private final byte[] bytes;
+    /** The block lies in this array, from {@link #from} to before {@link #to}. */
+    final byte[] bytes;
+
+    final int from;
+    final int to;
     final boolean compressed;
     final int columns;
     final int inflatedBytes;
@@ -73,12 +78,14 @@ public final class Block {
     private final Position last;
 
     /** @throws IllegalArgumentException if a position is negative */
-    Block(byte[] bytes) {
+    Block(byte[] bytes, int from, int to) {
         this.bytes = bytes;
+        this.from = from;
+        this.to = to;
         ByteBuffer head = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        compressed = head.get(1) == ZSTD;
-        columns = head.getChar(2);
-        count = head.position(CRC_AT + 4).getInt();
+        compressed = head.get(from + 1) == ZSTD;
+        columns = head.getChar(from + 2);
+        count = head.position(from + CRC_AT + 4).getInt();
         inflatedBytes = head.getInt();
         stripe = head.getInt();
         firstOrdinal = head.getLong();
@@ -93,15 +100,20 @@ public final class Block {
      * @param bytes not copied, so nobody may change them
      */
     public static @Nullable Block of(byte[] bytes) {
-        if (bytes.length < HEAD_BYTES
-                || bytes[0] != VERSION
-                || (bytes[1] != NONE && bytes[1] != ZSTD)
-                || crc(bytes)
-                        != ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(CRC_AT)) {
+        return within(bytes, 0, bytes.length);
+    }
+
+    /** Like {@link #of}, for a part of a buffer. The block is valid until the buffer changes, but see {@link #detached}. */
+    public static @Nullable Block within(byte[] bytes, int from, int to) {
+        if (to - from < HEAD_BYTES
+                || bytes[from] != VERSION
+                || (bytes[from + 1] != NONE && bytes[from + 1] != ZSTD)
+                || crc(bytes, from, to)
+                        != ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(from + CRC_AT)) {
             return null;
         }
         try {
-            Block block = new Block(bytes);
+            Block block = new Block(bytes, from, to);
             return block.isPossible() ? block : null;
         } catch (IllegalArgumentException negative) {
             return null;
@@ -109,7 +121,7 @@ public final class Block {
     }
 
     private boolean isPossible() {
-        int stored = bytes.length - HEAD_BYTES;
+        int stored = to - from - HEAD_BYTES;
         return columns < 2 * EXTRAS
                 && inflatedBytes <= INFLATED_BYTES_MAX
                 && (compressed ? stored < inflatedBytes : stored == inflatedBytes)
@@ -121,15 +133,24 @@ public final class Block {
     }
 
     static int crc(byte[] bytes) {
+        return crc(bytes, 0, bytes.length);
+    }
+
+    private static int crc(byte[] bytes, int from, int to) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, CRC_AT);
-        crc.update(bytes, CRC_AT + 4, bytes.length - CRC_AT - 4);
+        crc.update(bytes, from, CRC_AT);
+        crc.update(bytes, from + CRC_AT + 4, to - from - CRC_AT - 4);
         return (int) crc.getValue();
     }
 
     /** The block as it is stored, not a copy; callers must only read it. */
     public byte[] bytes() {
-        return bytes;
+        return detached().bytes;
+    }
+
+    /** This block, in an array of its own. */
+    public Block detached() {
+        return to - from == bytes.length ? this : new Block(Arrays.copyOfRange(bytes, from, to), 0, to - from);
     }
 
     /** Number of events. */
@@ -186,11 +207,11 @@ public final class Block {
     }
 
     /** Like {@link #rows}, in a borrowed array: the rows are valid only during the call. False if there are none. */
-    public boolean lendRows(Consumer<BlockRows> to) {
+    public boolean lendRows(Consumer<BlockRows> use) {
         byte[] borrowed = BODIES.take();
         BlockRows rows = inflatedBytes > borrowed.length ? rows() : rowsIn(borrowed);
         if (rows != null) {
-            to.accept(rows);
+            use.accept(rows);
         }
         BODIES.giveBack(borrowed);
         return rows != null;

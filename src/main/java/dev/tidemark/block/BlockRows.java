@@ -37,13 +37,13 @@ public final class BlockRows {
      */
     BlockRows(Block block, byte[] body) {
         this.block = block;
-        byte[] stored = block.bytes();
+        int stored = block.from + Block.HEAD_BYTES;
         int length = block.inflatedBytes;
         this.body = body;
         if (block.compressed) {
-            Zstd.inflate(stored, Block.HEAD_BYTES, body, length);
+            Zstd.inflate(block.bytes, stored, block.to, body, length);
         } else {
-            System.arraycopy(stored, Block.HEAD_BYTES, body, 0, length);
+            System.arraycopy(block.bytes, stored, body, 0, length);
         }
         ColumnReader from = new ColumnReader(body, length);
         int count = block.count();

@@ -181,7 +181,7 @@ public final class BlockWriter implements AutoCloseable {
         }
         head.putInt(Block.CRC_AT, Block.crc(bytes));
         clear();
-        return new Block(bytes);
+        return new Block(bytes, 0, bytes.length);
     }
 
     /** Forgets the events of the present block. */

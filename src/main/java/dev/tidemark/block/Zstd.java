@@ -53,11 +53,11 @@ final class Zstd {
         }
     }
 
-    /** @throws IllegalArgumentException unless the bytes from {@code from} on inflate to exactly that length */
-    static void inflate(byte[] stored, int from, byte[] to, int length) {
+    /** @throws IllegalArgumentException unless the bytes from {@code from} to {@code end} inflate to exactly that length */
+    static void inflate(byte[] stored, int from, int end, byte[] to, int length) {
         Engine engine = SPARE.take();
         try {
-            engine.inflate(stored, from, to, length);
+            engine.inflate(stored, from, end, to, length);
         } finally {
             SPARE.giveBack(engine);
         }
@@ -94,9 +94,9 @@ final class Zstd {
             return bytes;
         }
 
-        final void inflate(byte[] stored, int from, byte[] to, int length) {
+        final void inflate(byte[] stored, int from, int end, byte[] to, int length) {
             makeRoom(length);
-            packed.put(stored, from, stored.length - from).flip();
+            packed.put(stored, from, end - from).flip();
             ColumnReader.check(decompress(packed, plain) == length);
             plain.get(0, to, 0, length);
         }

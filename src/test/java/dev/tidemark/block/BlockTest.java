@@ -139,11 +139,11 @@ class BlockTest {
             assertTrue(stored.length < 1_000);
             for (Zstd.Engine reader : engines) {
                 byte[] to = new byte[body.length + 1];
-                reader.inflate(stored, 7, to, body.length);
+                reader.inflate(stored, 7, stored.length, to, body.length);
                 assertArrayEquals(body, Arrays.copyOf(to, body.length));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length - 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, to, body.length + 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, to, body.length));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, stored.length, to, body.length - 1));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, stored.length, to, body.length + 1));
+                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, stored.length, to, body.length));
             }
         }
         engines.forEach(Zstd.Engine::close);
@@ -198,7 +198,7 @@ class BlockTest {
             if (block != null && block.compressed) {
                 try {
                     byte[] body = new byte[block.inflatedBytes() + 1];
-                    inJava.inflate(bytes, Block.HEAD_BYTES, body, block.inflatedBytes());
+                    inJava.inflate(bytes, Block.HEAD_BYTES, bytes.length, body, block.inflatedBytes());
                     assertEquals(0, body[block.inflatedBytes()], what);
                 } catch (IllegalArgumentException damage) {
                     assertFalse(String.valueOf(damage.getMessage()).isEmpty(), what);

@@ -230,7 +230,7 @@ public final class ArchiveTotals {
             counter(block.stripe()).events += block.count() - 1;
             return;
         }
-        BlockRows rows = excerpt.rows(block);
+        BlockRows rows = excerpt.rows(block.detached());
         for (int i = 0; i < rows.count(); i++) {
             event(rows.id(i), rows.stripe(i), rows.ordinal(i), rows.extras(i));
         }
@@ -248,7 +248,7 @@ public final class ArchiveTotals {
      */
     public void read(Excerpt excerpt, long newEnd) {
         wrote(newEnd, excerpt.span());
-        Block block = excerpt.block();
+        Block block = excerpt.lentBlock();
         if (block != null) {
             events(excerpt, block);
         } else if (excerpt.hasEvents()) {

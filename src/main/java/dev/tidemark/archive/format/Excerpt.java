@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -59,7 +60,7 @@ public final class Excerpt {
     private int length;
     /** The content type that was decoded last; see {@link #type}. */
     private String lastType = ContentType.JSON;
-    /** Null unless the excerpt is a block. */
+    /** Null unless the excerpt is a block. Lies in {@link #bytes}, until someone asks for {@link #block()}. */
     private @Nullable Block block;
     /**
      * The events of the block that was decompressed last. A reader's page often ends inside a block, and its next page
@@ -69,6 +70,7 @@ public final class Excerpt {
 
     /** Returns a buffer for an excerpt of {@code wanted} bytes. Fill it, and then call {@link #check}. */
     public byte[] room(int wanted) {
+        block = null;
         if (bytes.length < wanted) {
             bytes = new byte[Math.max(wanted, bytes.length * 2)];
         }
@@ -92,7 +94,7 @@ public final class Excerpt {
         }
         length = claimed;
         if (isBlock) {
-            block = Block.of(Arrays.copyOfRange(bytes, HEAD_BYTES, length));
+            block = Block.within(bytes, HEAD_BYTES, length);
             return block != null && compareKey(block.last()) == 0;
         }
         return keyMs() >= 0 && keySeq() >= 0;
@@ -129,6 +131,12 @@ public final class Excerpt {
 
     /** The block; null for any other kind. It stays valid after the next read. */
     public @Nullable Block block() {
+        block = block == null ? null : block.detached();
+        return block;
+    }
+
+    /** Like {@link #block()}, but not copied, and so valid only until the next read. */
+    public @Nullable Block lentBlock() {
         return block;
     }
 
@@ -188,7 +196,7 @@ public final class Excerpt {
         if (block == null) {
             return wanted.test(this);
         }
-        BlockRows rows = rows(block);
+        BlockRows rows = rows(Objects.requireNonNull(block()));
         ExcerptCodec codec = new ExcerptCodec();
         Excerpt part = new Excerpt();
         for (int i = 0; i < rows.count(); i++) {
@@ -584,7 +592,7 @@ public final class Excerpt {
      * without events may also have that id as its key.
      */
     public boolean mayFollow(Position event) {
-        int order = block() == null ? compareKey(event) : firstKey().compareTo(event);
+        int order = block == null ? compareKey(event) : firstKey().compareTo(event);
         return order > 0 || (order == 0 && !hasEvents());
     }
 }

@@ -117,7 +117,7 @@ public final class PayloadRead {
         }
 
         void take(Excerpt excerpt) {
-            Block block = excerpt.block();
+            Block block = excerpt.lentBlock();
             if (block != null) {
                 Excerpt.inflate(block, this::take);
             } else if (excerpt.key().ms() == risingMs[next]) {

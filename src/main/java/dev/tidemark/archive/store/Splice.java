@@ -175,7 +175,7 @@ public final class Splice {
         if (excerpt.compareKey(known) <= 0) {
             return;
         }
-        Block block = excerpt.block();
+        Block block = excerpt.lentBlock();
         boolean isSmall = block == null || (block.count() < SMALL_EVENTS && block.inflatedBytes() < SMALL_BYTES);
         // Copy the excerpt as it is, if all its events are new and it needn't be packed. Otherwise unpack its new
         // events, to be compressed again.

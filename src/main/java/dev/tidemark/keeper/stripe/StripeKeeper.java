@@ -179,19 +179,25 @@ public final class StripeKeeper extends StripeOwner {
             NewEntries entries = numbering.entries(append, appender);
             // entries() may have compressed the events, so they need less room in Redis than was reserved.
             queue.packed(append);
-            appender.append(context.stripe, entries)
-                    .onComplete(response -> guard(List.of(append), () -> {
-                        if (response.succeeded()) {
-                            acknowledged(append);
-                        } else {
-                            failed(append, response.cause());
-                        }
-                    }));
+            appender.append(context.stripe, entries).onComplete((none, failure) -> responded(append, failure));
             loop.appendSent();
         } else {
             // The queue has refused the append, or keeps it for later. One reason to wait is that the producer's
             // earlier requests aren't loaded yet, so begin that load if necessary.
             restoreProducers();
+        }
+    }
+
+    private void responded(PendingAppend append, @Nullable Throwable refusal) {
+        // Like guard(), without its two objects for each append.
+        try {
+            if (refusal == null) {
+                acknowledged(append);
+            } else {
+                failed(append, refusal);
+            }
+        } catch (RuntimeException | Error failure) {
+            breakDown(failure, List.of(append));
         }
     }
 
