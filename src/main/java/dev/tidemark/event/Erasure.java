@@ -284,7 +284,8 @@ public record Erasure(
 
     /** Rising events for an archive. If any is erased, all are copies, so that no compressed block comes along. */
     public List<Slice> forArchive(List<Slice> events) {
-        return events.isEmpty() || isEmpty()
+        return events.isEmpty()
+                        || isEmpty()
                         || stampIn(
                                         events.get(0).first().previous(),
                                         events.get(events.size() - 1).last())

@@ -141,9 +141,15 @@ class BlockTest {
                 byte[] to = new byte[body.length + 1];
                 reader.inflate(stored, 7, stored.length, to, body.length);
                 assertArrayEquals(body, Arrays.copyOf(to, body.length));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, stored.length, to, body.length - 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 7, stored.length, to, body.length + 1));
-                assertThrows(IllegalArgumentException.class, () -> reader.inflate(stored, 8, stored.length, to, body.length));
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> reader.inflate(stored, 7, stored.length, to, body.length - 1));
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> reader.inflate(stored, 7, stored.length, to, body.length + 1));
+                assertThrows(
+                        IllegalArgumentException.class,
+                        () -> reader.inflate(stored, 8, stored.length, to, body.length));
             }
         }
         engines.forEach(Zstd.Engine::close);

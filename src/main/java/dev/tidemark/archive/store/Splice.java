@@ -36,8 +36,8 @@ public final class Splice {
      * Builders for {@link #waiting} of managed streams. A compaction would otherwise grow a new one for each stream.
      * Their generation is in no excerpt.
      */
-    private static final Pool<ChunkBuilder> BUILDERS = new Pool<>(
-            () -> new ChunkBuilder(new Generation(1), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
+    private static final Pool<ChunkBuilder> BUILDERS =
+            new Pool<>(() -> new ChunkBuilder(new Generation(1), 0, SMALL_EVENTS, BUILDER_BYTES), dropped -> {});
 
     private static final Pool<Excerpt> EXCERPTS = new Pool<>(Excerpt::new, dropped -> {});
 

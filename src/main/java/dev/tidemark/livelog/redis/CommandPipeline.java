@@ -50,10 +50,14 @@ final class CommandPipeline implements CommandSender {
      * @param pushes receives Redis's push messages; null if none are wanted
      * @param onFailure called if a write fails
      */
-    CommandPipeline(Context context, RedisConnection connection, @Nullable Handler<Response> pushes, Handler<Throwable> onFailure) {
+    CommandPipeline(
+            Context context,
+            RedisConnection connection,
+            @Nullable Handler<Response> pushes,
+            Handler<Throwable> onFailure) {
         this.socket = socketOf(connection);
         this.onFailure = onFailure;
-                shortResponses = new ShortResponses(task -> VertxContexts.dispatch(context, task), this::respond, flush);
+        shortResponses = new ShortResponses(task -> VertxContexts.dispatch(context, task), this::respond, flush);
         // Commands that responses have caused leave before the loop's other tasks, so that Redis has work meanwhile.
         socket.readCompletionHandler(read -> flush());
         if (pushes == null) {
@@ -76,7 +80,10 @@ final class CommandPipeline implements CommandSender {
             if (waiting.isEmpty()) {
                 shortResponses.allResponded();
             }
-            next.handle(response instanceof Throwable error ? Future.failedFuture(error) : Future.succeededFuture(response));
+            next.handle(
+                    response instanceof Throwable error
+                            ? Future.failedFuture(error)
+                            : Future.succeededFuture(response));
         }
     }
 

@@ -15,8 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ShortResponsesTest {
-    private static final List<String> OTHERS =
-            List.of("$-1\r\n", ":12\r\n", "+NO\r\n", "-OK\r\n", "+OKAY\r\n", "*1\r\n+OK\r\n", "*10\r\n" + "+OK\r\n".repeat(10));
+    private static final List<String> OTHERS = List.of(
+            "$-1\r\n", ":12\r\n", "+NO\r\n", "-OK\r\n", "+OKAY\r\n", "*1\r\n+OK\r\n", "*10\r\n" + "+OK\r\n".repeat(10));
 
     /** All bytes in the order in which they were parsed or passed on. */
     private final StringBuilder seen = new StringBuilder();
