@@ -51,7 +51,10 @@ class PrunedHistoryTest {
     private static Position append(ShardScene s, int number) {
         s.connection = "c" + number;
         if (s.kept("s").membership() == null) {
-            return s.append("s", "e" + number);
+            Position id = s.append("s", "e" + number);
+            // Within a millisecond, events of different stripes have no order.
+            s.world.time.run(20);
+            return id;
         }
         int member = number % 2;
         var request = s.appending("s", "application/json", "\"e" + number + "\"", ProducerHeaders.NONE, member);

@@ -1,7 +1,9 @@
 package dev.tidemark.livelog.redis;
 
+import dev.tidemark.runtime.VertxBuffers;
 import dev.tidemark.runtime.VertxContexts;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.vertx.core.AsyncResult;
@@ -17,6 +19,8 @@ import io.vertx.redis.client.impl.CommandImpl;
 import io.vertx.redis.client.impl.PooledRedisConnection;
 import io.vertx.redis.client.impl.RedisConnectionInternal;
 import io.vertx.redis.client.impl.RequestImpl;
+import io.vertx.redis.client.impl.types.BulkType;
+import io.vertx.redis.client.impl.types.SimpleStringType;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -30,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * batch} returns the responses of all commands or of none. The client doesn't show its socket, so that is taken from a private field.
  */
 final class CommandPipeline implements CommandSender {
+    static final Response OK = SimpleStringType.OK;
+
     private static final String SOCKET_FIELD = "netSocket";
     private static final int BUFFER_BYTES = 16 << 10;
     /** Most bytes around an argument: a mark, ten digits and two line ends. */
@@ -85,6 +91,11 @@ final class CommandPipeline implements CommandSender {
                             ? Future.failedFuture(error)
                             : Future.succeededFuture(response));
         }
+    }
+
+    /** The client's form of a bulk string, without a copy. */
+    static Response bulk(byte[] text) {
+        return BulkType.create(VertxBuffers.wrap(Unpooled.wrappedBuffer(text)), false);
     }
 
     private static NetSocketInternal socketOf(RedisConnection connection) {

@@ -1,13 +1,9 @@
 package dev.tidemark.livelog.redis;
 
-import dev.tidemark.runtime.VertxBuffers;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.vertx.redis.client.Response;
-import io.vertx.redis.client.impl.types.BulkType;
-import io.vertx.redis.client.impl.types.SimpleStringType;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +67,7 @@ final class ShortResponses extends ChannelInboundHandlerAdapter {
         }
         if (in.getInt(at) == OK) {
             in.skipBytes(LINE_BYTES);
-            return SimpleStringType.OK;
+            return CommandPipeline.OK;
         }
         int tens = in.getByte(at + 1) - '0';
         int ones = in.getByte(at + 2) - '0';
@@ -86,6 +82,6 @@ final class ShortResponses extends ChannelInboundHandlerAdapter {
         }
         byte[] text = new byte[length];
         in.skipBytes(LINE_BYTES).readBytes(text).skipBytes(2);
-        return BulkType.create(VertxBuffers.wrap(Unpooled.wrappedBuffer(text)), false);
+        return CommandPipeline.bulk(text);
     }
 }
