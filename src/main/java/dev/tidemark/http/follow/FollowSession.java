@@ -142,9 +142,7 @@ final class FollowSession implements SearchSubscriber, ClientMessages.Receiver {
     @Override
     public void events(List<Slice> events) {
         if (!over) {
-            if (heartbeat != null) {
-                heartbeat = null;
-            }
+            heartbeat = null;
             metrics.delivered.add(Slice.count(events));
             lastWriteNs = clock.monotonicNs();
             if (caughtUp && !events.isEmpty() && events.get(0).first().hasTime()) {

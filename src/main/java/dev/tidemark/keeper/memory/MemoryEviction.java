@@ -48,7 +48,7 @@ public final class MemoryEviction {
     public record Oldest(long ms, long number, StripeMemory memory) {}
 
     /** The stripes that have chunks, the one with the oldest chunk first. */
-    private final NavigableSet<Oldest> sealed =
+    private final NavigableSet<Oldest> byAge =
             new TreeSet<>(Comparator.comparingLong(Oldest::ms).thenComparingLong(Oldest::number));
 
     /** The next {@link Oldest#number}, which keeps entries with equal times apart. */
@@ -93,11 +93,11 @@ public final class MemoryEviction {
             return before;
         }
         if (before != null) {
-            sealed.remove(before);
+            byAge.remove(before);
         }
         Oldest place = oldestMs == Long.MAX_VALUE ? null : new Oldest(oldestMs, numbers++, memory);
         if (place != null) {
-            sealed.add(place);
+            byAge.add(place);
         }
         return place;
     }
@@ -186,16 +186,16 @@ public final class MemoryEviction {
      */
     private long freeOldest(long wanted, boolean unfoldedToo) {
         long freed = idleTails.free(wanted);
-        Oldest at = sealed.isEmpty() ? null : sealed.first();
+        Oldest at = byAge.isEmpty() ? null : byAge.first();
         while (at != null && freed < wanted) {
             // Skip a stripe that has no chunk to release.
             if (at.memory.nextLeavesMs(unfoldedToo) < Long.MAX_VALUE) {
-                Oldest next = sealed.higher(at);
+                Oldest next = byAge.higher(at);
                 // Release this stripe's chunks only up to the time of the next stripe's oldest chunk, so that the
                 // oldest of all go first. The stripe then moves back in the queue, where this loop meets it again.
                 freed += at.memory.releaseOldest(wanted - freed, next == null ? Long.MAX_VALUE : next.ms, unfoldedToo);
             }
-            at = sealed.higher(at);
+            at = byAge.higher(at);
         }
         return freed;
     }

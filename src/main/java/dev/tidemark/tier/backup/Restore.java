@@ -584,16 +584,14 @@ public final class Restore {
         } else if (restored.damage().isEmpty()) {
             ends.put(restored.stream(), archives.stream(stream.record()).count());
         }
-        if (restored.stream().name().isShared()) {
-            isQueueDamaged = withoutEnd.contains(restored.stream())
-                    || restored.lost() != 0
-                    || !restored.damage().isEmpty()
-                    || !stream.segments().holes().isEmpty();
+        if (!restored.stream().name().isShared()) {
+            return;
         }
-        if (restored.stream().name().isShared()
-                && (withoutEnd.contains(restored.stream())
-                        || !stream.segments().holes().isEmpty()
-                        || stream.segments().parts().stream().anyMatch(unreadable::contains))) {
+        boolean lacksSegments = withoutEnd.contains(restored.stream())
+                || !stream.segments().holes().isEmpty();
+        isQueueDamaged =
+                lacksSegments || restored.lost() != 0 || !restored.damage().isEmpty();
+        if (lacksSegments || stream.segments().parts().stream().anyMatch(unreadable::contains)) {
             missingInQueue = restored.after(stream.findings()).damage();
         }
     }
