@@ -62,6 +62,7 @@ record SimulatedThreads(Scheduler time, Scheduler.Process process) {
             case "inEventLoop" -> time.isIn(lane);
             case "isShuttingDown", "isShutdown" -> false;
             case "ticker" -> ticker;
+            case "parent" -> null;
             case "execute" -> {
                 time.soon(lane, (Runnable) arguments[0]);
                 yield null;
