@@ -51,7 +51,11 @@ public final class Subscribers implements AutoCloseable {
             if (channel.read(buffer.clear()) < 0) {
                 throw new EOFException("the server cut a subscriber off");
             }
-            return in.completed(buffer.flip());
+            int messages = in.completed(buffer.flip());
+            if (in.takePing()) {
+                write(channel, ByteBuffer.wrap(WebSocketRequests.pong()));
+            }
+            return messages;
         }
     }
 

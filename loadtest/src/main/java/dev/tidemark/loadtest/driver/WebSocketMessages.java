@@ -7,17 +7,19 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * What comes over a WebSocket, from the answer to the upgrade on: counts a sequence of bytes that each message has once, in whatever
- * frames the messages come. Pings aren't answered: a run is shorter than what a server waits for that. One thread.
+ * frames the messages come. One thread.
  */
 final class WebSocketMessages implements Answers {
     private static final int HEADER_BYTES_MIN = 2;
     private static final int CLOSE = 8;
+    private static final int PING = 9;
     private static final int QUOTED_BYTES_MAX = 1_000;
 
     private final Occurrences messages;
     private final Occurrences greeting;
     private boolean upgraded;
     private boolean greeted;
+    private boolean pinged;
     private final ByteArrayOutputStream head = new ByteArrayOutputStream();
     private int headEnd;
     private final byte[] frameHeader = new byte[10];
@@ -45,6 +47,13 @@ final class WebSocketMessages implements Answers {
     /** Whether the subscription is there. */
     boolean isGreeted() {
         return greeted;
+    }
+
+    /** True if a ping has come since the last call. */
+    boolean takePing() {
+        boolean due = pinged;
+        pinged = false;
+        return due;
     }
 
     @Override
@@ -87,6 +96,7 @@ final class WebSocketMessages implements Answers {
             left = (left << 8) | (frameHeader[i] & 0xff);
         }
         opcode = frameHeader[0] & 0xf;
+        pinged |= opcode == PING;
         headerLength = 0;
     }
 

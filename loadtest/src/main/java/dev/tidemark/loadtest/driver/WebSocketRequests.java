@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 /** What a WebSocket client sends. */
 final class WebSocketRequests {
     private static final int FIN_AND_TEXT = 0x81;
+    private static final int FIN_AND_PONG = 0x8a;
     private static final int MASKED = 0x80;
     private static final int SHORT_LENGTH_MAX = 125;
     private static final int TWO_BYTES = 126;
@@ -22,6 +23,11 @@ final class WebSocketRequests {
                 + "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
                 + headers + "Sec-WebSocket-Key: dGlkZW1hcmstY29tcGFyZQ==\r\n\r\n";
         return request.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** An empty pong. The measured servers take any pong as a sign of life. */
+    static byte[] pong() {
+        return new byte[] {(byte) FIN_AND_PONG, (byte) MASKED, 0, 0, 0, 0};
     }
 
     /**

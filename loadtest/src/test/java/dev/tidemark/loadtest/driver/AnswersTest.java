@@ -119,6 +119,7 @@ class AnswersTest {
         WebSocketMessages whole = new WebSocketMessages("\"id\":\"EVT", 20, "hello");
         assertEquals(4, whole.completed(bytes(text)));
         assertTrue(whole.isGreeted());
+        assertEquals(List.of(true, false), List.of(whole.takePing(), whole.takePing()));
         WebSocketMessages single = new WebSocketMessages("\"id\":\"EVT", 20, "hello");
         int counted = 0;
         for (int i = 0; i < text.length(); i++) {
