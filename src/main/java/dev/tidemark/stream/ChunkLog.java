@@ -42,6 +42,9 @@ public final class ChunkLog {
 
     /** Monotonic time at which the first event after the mark was added. */
     private long unsealedSinceNs;
+
+    /** The stream's {@code chunk_duration} at that time. */
+    private long durationMs;
     /** The closed chunks, at indexes {@code from} to {@code to - 1}. Views share this array, so the part that they see never changes. */
     private Chunk[] closed = new Chunk[CAPACITY_MIN];
 
@@ -106,6 +109,7 @@ public final class ChunkLog {
         }
         if (marked == active.count()) {
             unsealedSinceNs = clock.monotonicNs();
+            durationMs = settings.chunkDurationMs();
         }
         active.add(event);
     }
@@ -135,7 +139,7 @@ public final class ChunkLog {
     }
 
     private boolean isAllSealed() {
-        return marked == active.count() || clock.sealsInMs(active.ms(marked), unsealedSinceNs) == 0;
+        return marked == active.count() || clock.sealsInMs(active.ms(marked), unsealedSinceNs, durationMs) == 0;
     }
 
     /** Closes the active chunk if all its events are sealed, so that it can be released. False if nothing has changed. */
@@ -185,6 +189,7 @@ public final class ChunkLog {
         ChunkBuilder newest = active;
         int newestMarked = marked;
         long newestSinceNs = unsealedSinceNs;
+        long newestDurationMs = durationMs;
         closed = new Chunk[newer.size() + CAPACITY_MIN];
         from = 0;
         to = 0;
@@ -202,6 +207,7 @@ public final class ChunkLog {
         active = newest;
         marked = newestMarked;
         unsealedSinceNs = newestSinceNs;
+        durationMs = newestDurationMs;
         floor = closed[from].first().previous();
         floorOrdinal = closed[from].ordinal(0) - 1;
     }
@@ -284,6 +290,14 @@ public final class ChunkLog {
 
     public ChunkView view() {
         return new ChunkView(
-                closed, from, to, active.isEmpty() ? null : active.view(), order, marked, unsealedSinceNs, clock);
+                closed,
+                from,
+                to,
+                active.isEmpty() ? null : active.view(),
+                order,
+                marked,
+                unsealedSinceNs,
+                durationMs,
+                clock);
     }
 }

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A {@link ChunkLog} at one moment. Its events never change, but more of them count as sealed as time passes. Any thread. */
 public final class ChunkView {
-    static final ChunkView EMPTY = new ChunkView(new Chunk[0], 0, 0, null, SliceMerge.Order.ID, 0, 0, SealClock.NEVER);
+    static final ChunkView EMPTY =
+            new ChunkView(new Chunk[0], 0, 0, null, SliceMerge.Order.ID, 0, 0, 0, SealClock.NEVER);
 
     /** Shared with later views, which only add chunks from {@link #to} on. */
     private final Chunk[] closed;
@@ -20,6 +21,7 @@ public final class ChunkView {
     private final SliceMerge.Order order;
     private final int marked;
     private final long unsealedSinceNs;
+    private final long durationMs;
     private final SealClock clock;
 
     /**
@@ -27,6 +29,7 @@ public final class ChunkView {
      * @param active the events that the active chunk holds now; null if there are none
      * @param marked number of these events that are sealed whatever the time
      * @param unsealedSinceNs monotonic time at which the next one was added
+     * @param durationMs the stream's {@code chunk_duration} at that time
      */
     public ChunkView(
             Chunk[] closed,
@@ -36,6 +39,7 @@ public final class ChunkView {
             SliceMerge.Order order,
             int marked,
             long unsealedSinceNs,
+            long durationMs,
             SealClock clock) {
         this.closed = closed;
         this.from = from;
@@ -44,6 +48,7 @@ public final class ChunkView {
         this.order = order;
         this.marked = marked;
         this.unsealedSinceNs = unsealedSinceNs;
+        this.durationMs = durationMs;
         this.clock = clock;
     }
 
@@ -58,7 +63,9 @@ public final class ChunkView {
 
     /** The time until all events are sealed; 0 if they are now. */
     long sealsInMs() {
-        return active == null || marked == active.count() ? 0 : clock.sealsInMs(active.ms(marked), unsealedSinceNs);
+        return active == null || marked == active.count()
+                ? 0
+                : clock.sealsInMs(active.ms(marked), unsealedSinceNs, durationMs);
     }
 
     /** The position up to which all events are sealed now. */

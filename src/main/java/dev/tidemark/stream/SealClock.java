@@ -10,7 +10,7 @@ public interface SealClock {
         }
 
         @Override
-        public long sealsInMs(long firstMs, long sinceNs) {
+        public long sealsInMs(long firstMs, long sinceNs, long durationMsMax) {
             return Long.MAX_VALUE;
         }
     };
@@ -22,6 +22,7 @@ public interface SealClock {
      *
      * @param firstMs the time in the id of the oldest one
      * @param sinceNs monotonic time at which that event was added
+     * @param durationMsMax the stream's {@code chunk_duration} at that time. A longer one since then must not unseal events
      */
-    long sealsInMs(long firstMs, long sinceNs);
+    long sealsInMs(long firstMs, long sinceNs, long durationMsMax);
 }

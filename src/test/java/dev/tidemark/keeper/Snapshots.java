@@ -40,7 +40,7 @@ public final class Snapshots {
         Chunk active = sealed < array.length ? array[sealed] : null;
         long count = chunks.stream().mapToLong(Chunk::count).sum();
         long floorOrdinal = chunks.isEmpty() ? lastOrdinal : chunks.get(0).ordinal(0) - 1;
-        ChunkView view = new ChunkView(array, 0, sealed, active, SliceMerge.Order.ID, 0, 0, SealClock.NEVER);
+        ChunkView view = new ChunkView(array, 0, sealed, active, SliceMerge.Order.ID, 0, 0, 0, SealClock.NEVER);
         return new StripeSnapshot(view, null, count, floor, floorOrdinal, tail, frontier, lastOrdinal, losses, true);
     }
 }

@@ -77,6 +77,20 @@ class JointFoldsTest {
     }
 
     @Test
+    void aLongerChunkDurationDelaysNoEventThatWasSealed() throws Exception {
+        play(SERVER, SLOW, s -> {
+            fill(s, Map.of());
+            appendToAll(s, "1");
+            s.run(2_000);
+            ROOMS.forEach(room -> s.create(room, Map.of("chunk_duration", "1m")));
+
+            s.run(LAG_MS);
+
+            ROOMS.forEach(room -> assertTrue(isFolded(s, room), room));
+        });
+    }
+
+    @Test
     void moreBytesThanAJobTakesAreFoldedToo() throws Exception {
         play(SERVER, SLOW, s -> {
             String large = "x".repeat(30 << 10);

@@ -41,7 +41,7 @@ class ChunkLogTest {
                 }
 
                 @Override
-                public long sealsInMs(long firstMs, long sinceNs) {
+                public long sealsInMs(long firstMs, long sinceNs, long durationMsMax) {
                     return Math.max(0, DURATION_MS - (nowMs - sinceNs / 1_000_000));
                 }
             });

@@ -74,9 +74,9 @@ public final class StripeContext implements SealClock {
 
     /** Events are sealed when the oldest has the age of {@code chunk_duration}, by its id or by monotonic time. */
     @Override
-    public long sealsInMs(long firstMs, long sinceNs) {
+    public long sealsInMs(long firstMs, long sinceNs, long durationMsMax) {
         long heldMs = sinceMs(sinceNs);
-        long durationMs = stream.settings().chunkDurationMs();
+        long durationMs = Math.min(durationMsMax, stream.settings().chunkDurationMs());
         if (heldMs >= durationMs) {
             return 0;
         }
