@@ -179,13 +179,19 @@ record Consumers(World world, Site site, Model model) {
                 postponedMs,
                 switch (group.id.name()) {
                     case DUE -> stream.events.get(id).dueMs;
-                    case DELAYED -> id.ms() + WAIT_MS;
+                    case DELAYED -> hasWaited(stream, id) ? 1 : id.ms() + WAIT_MS;
                     default -> 0;
                 });
         world.check(world.time.latestWallMs() >= dueMs, "%s delivers %s before %s", group.id, id, dueMs);
         if (dueMs > 0) {
             world.count(postponedMs > 0 ? "postponed jobs" : group.id.name() + " jobs");
         }
+    }
+
+    /** After the clock was set back, ids are ahead of it. A delay then counts in elapsed time. */
+    private boolean hasWaited(History stream, Position id) {
+        History.Sent event = stream.events.get(id);
+        return event != null && id.ms() > world.time.wallMs() && world.time.elapsedMs() >= event.sentAtMs + WAIT_MS;
     }
 
     /** The owner may not believe a jump of the clock yet. */

@@ -11,6 +11,8 @@ import dev.tidemark.simulation.Remains.Mark;
 import dev.tidemark.simulation.machine.World;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Takes the server at its word. As soon as a stream's record says that an erasure is swept, no place of that shard may have its payloads,
@@ -30,6 +33,12 @@ final class ErasedPayloads {
     private static final long OLDER_REDIS_MS = 60_000;
     /** Looks, 5 s apart, within which a short {@code erase_within} has passed twice. */
     private static final int LOOKS_MAX = 24;
+
+    /** Time in which a new owner removes the folders that its node had for the shard in earlier epochs. */
+    private static final long REMOVAL_MS = 5_000;
+
+    /** Payloads in one of a new owner's several folders. They are a fault unless that folder is removed. */
+    private record Suspect(int shard, Shard server, Path folder, long dueMs, Map<Mark, Set<String>> places) {}
 
     private record Part(StreamId stream, int shard) {}
 
@@ -43,6 +52,7 @@ final class ErasedPayloads {
     private final Map<StreamId, Map<Position, Mark>> marks = new HashMap<>();
     private final Map<Part, Searched> searched = new HashMap<>();
 
+    private final List<Suspect> suspects = new ArrayList<>();
     private long nextLookMs;
     private long losses;
     private long lossMs = -OLDER_REDIS_MS;
@@ -100,6 +110,7 @@ final class ErasedPayloads {
         nextLookMs = nowMs + LOOK_EVERY_MS;
         lossMs = losses == model.losses() || !model.hasLostData() ? lossMs : nowMs;
         losses = model.losses();
+        suspects.removeIf(this::isCleared);
         for (int shard = 0; shard < site.plan.shards(); shard++) {
             if (site.isServed(shard) && site.shard(shard).interim().isEmpty()) {
                 watch(shard);
@@ -119,7 +130,49 @@ final class ErasedPayloads {
             }
         }
         search(shard, swept, true);
-        search(shard, inherited, false);
+        if (!inherited.isEmpty()) {
+            searchNewOwner(shard, inherited);
+        }
+    }
+
+    private void searchNewOwner(int shard, Set<Mark> swept) {
+        try {
+            List<Path> folders = site.plan.inCluster() ? foldersOf(shard) : List.of();
+            if (folders.size() < 2) {
+                search(shard, swept, false);
+                return;
+            }
+            for (Path folder : folders) {
+                Remains remains = new Remains();
+                remains.searchFiles(folder);
+                long dueMs = world.time.elapsedMs() + REMOVAL_MS;
+                suspects.add(new Suspect(shard, site.shard(shard), folder, dueMs, remains.placesOf(swept)));
+            }
+            world.count("searches of a new owner's directory");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Path> foldersOf(int shard) throws IOException {
+        try (Stream<Path> folders = Files.list(site.directoryOf(shard))) {
+            return folders.sorted().toList();
+        }
+    }
+
+    private boolean isCleared(Suspect suspect) {
+        if (suspect.places.isEmpty()
+                || !site.isServed(suspect.shard)
+                || site.shard(suspect.shard) != suspect.server
+                || !Files.exists(suspect.folder)) {
+            return true;
+        }
+        world.check(
+                world.time.elapsedMs() < suspect.dueMs,
+                "shard %d keeps payloads that count as swept: %.900s",
+                suspect.shard,
+                suspect.places);
+        return false;
     }
 
     private void search(int shard, Set<Mark> swept, boolean hasSwept) {

@@ -43,6 +43,9 @@ final class History {
         /** The payload's {@code @.at}. */
         long dueMs;
 
+        /** The elapsed time at which the event was first sent. */
+        long sentAtMs;
+
         /** True if the tier has the event, although other members may lack earlier ones. */
         boolean isCopied;
 

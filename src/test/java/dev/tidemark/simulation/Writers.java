@@ -433,6 +433,7 @@ final class Writers {
             History.Sent event = new History.Sent(number, payload.getBytes(StandardCharsets.UTF_8), request.events);
             event.above = stream.sealed;
             event.dueMs = dueMs;
+            event.sentAtMs = world.time.elapsedMs();
             event.headers =
                     hasHeaders ? JsonObject.of("third", event.matches() ? "yes" : "no", "n", "\"é" + number) : null;
             request.events.add(event);
