@@ -78,6 +78,8 @@ final class RoomScripts {
         Room watched = hosts.room();
         hosts.join(watched, Way.WEB_SOCKET, Start.NONE);
         Room unwatched = hosts.room();
+        Audience pollers = new Audience(site, "newcomer who polls from the end");
+        Room polled = pollers.room();
         hosts.await(Follower::hasJoined);
         List<Client> readers = site.clientsOf(site.build);
         List<Client> joining = site.clients();
@@ -87,7 +89,10 @@ final class RoomScripts {
         Audience newcomers = new Audience(site, "newcomer");
         Audience pioneers = new Audience(site, "newcomer to an unwatched room");
         for (Way way : READING_WAYS) {
-            newcomers.join(watched, way, start -> start != Start.WAIT);
+            // A refused poll leaves no place behind. Its repeat would race with the first append, in every build.
+            boolean polls = way == Way.REDIS_READ || way == Way.DURABLE_POLL;
+            newcomers.join(watched, way, start -> start != Start.WAIT && !(polls && start == Start.NONE));
+            pollers.join(polled, way, start -> polls && start == Start.NONE);
             pioneers.join(unwatched, way, start -> start == Start.EARLIEST || start == Start.CURSOR);
         }
         for (Client client : joining) {
@@ -96,12 +101,14 @@ final class RoomScripts {
         CallScripts.withoutRedis(site, watched, readers);
         newcomers.await(Follower::hasTried);
         pioneers.await(Follower::hasTried);
+        pollers.await(Follower::hasTried);
 
         site.startRedis();
         List<Audience> all = List.of(hosts, present, newcomers, pioneers);
         all.forEach(audience -> audience.each(room -> room.append(2)));
         all.forEach(audience -> audience.await(Follower::hasJoined));
-        conclude(all);
+        pollers.await(Follower::hasJoined);
+        conclude(List.of(hosts, present, newcomers, pioneers, pollers));
     }
 
     /** The first node is stopped in order, and later killed, each time while the rooms are quiet. */
