@@ -220,8 +220,19 @@ final class LimitedClient {
 
     /** Gives the stream a limit that it exceeds. Afterwards it exists. */
     void outgrow() {
+        if (exists && dice.oneIn(2)) {
+            // Only a new stream takes a long import without a limit, which gives the tier a large segment.
+            var unused = checkKept();
+            delete();
+            sentBytes.clear();
+            acknowledged.clear();
+            generation = null;
+            limit = Long.MAX_VALUE;
+            nextDay = world.time.wallMs() / DAY_MS - PAST_DAYS;
+            exists = false;
+        }
         if (!exists) {
-            use();
+            limitTo(limit);
         }
         addDays(PAST_DAYS);
         limitTo(dice.oneOf(LIMITS));
