@@ -18,6 +18,8 @@ import io.vertx.core.Future;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -144,10 +146,24 @@ class JointFoldsTest {
             s.world.failingForcesPercent = fault == Fault.FAILING_FORCE ? 100 : 0;
             s.world.freeBytes = fault == Fault.FULL_DISK ? 1 << 20 : World.ROOMY_BYTES;
 
-            s.world.time.run(2 * LAG_MS);
+            Set<String> reasons = new TreeSet<>();
+            for (long ms = 0; ms < 2 * LAG_MS; ms += 50) {
+                s.world.time.run(50);
+                ROOMS.forEach(room ->
+                        reasons.add(s.figures().fold().status(s.kept(room)).reason()));
+            }
+            reasons.remove("");
 
             assertTrue(ROOMS.stream().noneMatch(room -> isFolded(s, room)));
             assertEquals(List.of(), s.world.redis.seamBatches);
+            if (fault == Fault.FAILING_FORCE) {
+                assertEquals(
+                        List.of(),
+                        reasons.stream()
+                                .filter(reason -> !reason.contains("Input/output"))
+                                .toList());
+                assertFalse(reasons.isEmpty());
+            }
             ROOMS.forEach(room ->
                     assertTrue(s.world.redis.events(s.kept(room).stripe(0)).size() >= 2));
             s.world.failingForcesPercent = 0;
