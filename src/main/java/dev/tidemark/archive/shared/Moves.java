@@ -97,7 +97,7 @@ public final class Moves {
 
     /**
      * Adds a stream to {@link #awaitingTier} if its move is unfinished, or else to {@link #due} if its recent part is
-     * too large. Called after a fold, and before the stream becomes idle.
+     * too large. Called after a fold or a raise, and before the stream becomes idle.
      */
     void queueIfDue(Row row, Summary summary) {
         boolean isUnfinished = hasUnfinishedMove(row, summary);
@@ -390,6 +390,8 @@ public final class Moves {
         queue.writer()
                 .writeNow(Change.ofBody(
                         row, rest.bytes(), now -> now.with(base).with(now.end().with(rest.totals()))));
+        // Events that came during the wait for the tier may be too many again.
+        queueIfDue(row, row.summary());
     }
 
     /**

@@ -55,6 +55,24 @@ class PiecesTest {
         return events;
     }
 
+    @Test
+    void eventsThatCameWhileAMoveWaitedForTheTierMoveWithoutAFurtherFold() throws IOException {
+        try (QueueOnDisk disk = new QueueOnDisk(dir, 1 << 10)) {
+            disk.copied = Position.ZERO;
+            foldFive(disk);
+            disk.move();
+            List<Event> later = IntStream.rangeClosed(6, 10)
+                    .mapToObj(n -> noise(10L * n, n))
+                    .toList();
+            later.forEach(event -> fold(disk.archive, List.of(event)));
+
+            disk.copied = Position.MAX;
+            disk.move();
+
+            assertEquals(later.get(4).id(), disk.summary().start().last);
+        }
+    }
+
     private static void damage(QueueOnDisk disk, Event event) throws IOException {
         Path file = disk.entriesFile();
         disk.reopen(() -> {

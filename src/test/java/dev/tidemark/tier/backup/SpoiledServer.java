@@ -86,10 +86,15 @@ record SpoiledServer(CopyScene original, Map<String, Map<String, String>> events
             backUp.run();
 
             ids.addAll(days.archive(api, "long", 50, 0));
-            // The events may still be on their way from the shared queue to the folder.
-            Waiting.await("two long files")
-                    .ignoreExceptions()
-                    .until(() -> PastDays.rollFiles(scene.data(), "long").size() > 1);
+            // The events may still be in the shared queue, and older releases may move them only after a further fold.
+            int[] looks = {0};
+            Waiting.await("two long files").ignoreExceptions().until(() -> {
+                if (++looks[0] % POLLS_A_DAY == 0) {
+                    api.append("long", List.of("" + looks[0]));
+                    api.fold("long");
+                }
+                return PastDays.rollFiles(scene.data(), "long").size() > 1;
+            });
             // The newest file never leaves the disk, and older releases may check again only after a fold.
             int[] polls = {0};
             Waiting.await("moved files").ignoreExceptions().until(() -> {
