@@ -106,8 +106,8 @@ auth:
     audience: none
     # Difference between the issuer's clock and ours that is tolerated. 0s to 1h.
     leeway: 30s
-    # Claim that holds the rights, or a path to it such as realm_access.roles. It has scopes ("read:orders/ write:orders/ consume:jobs/ admin",
-    # or a list of them), or an object: {"read": ["orders/"], "write": [], "consume": [], "admin": false, "metrics": false}
+    # Claim that holds the rights, or a path to it such as realm_access.roles. It has scopes ("read:orders/ append:rooms/ write:orders/ consume:jobs/ admin",
+    # or a list of them), or an object: {"read": ["orders/"], "append": [], "write": [], "consume": [], "admin": false, "metrics": false}
     claim: tidemark
     # Only scopes that begin with this text count, such as tidemark. for tidemark.read:orders/. none: scopes have no prefix.
     scope_prefix: none

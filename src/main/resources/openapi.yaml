@@ -8,6 +8,7 @@ info:
 
     A server with access control asks for a token everywhere but at `/health`, `/` and these descriptions. It answers 401
     without a valid token, 404 for a stream that the token may not read, and 403 if another right is missing.
+    The right `append` allows only appends to existing streams, without `finish` or a lifetime. Its other requests for them get 403.
 
     A refusal is a problem (RFC 9457). Its `detail` names what is wrong and what is allowed, and `retryable` says whether the
     same request can succeed later. Every path can also answer 403 (the `Host` or `Origin` isn't this server's), 408, 414, 417,

@@ -4,6 +4,7 @@ import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.id.StreamName;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +76,20 @@ public final class Caller {
         return grant().rights().mayManage(name);
     }
 
-    /** True if there is a stream that the client may append to. */
+    /**
+     * Returns a test for the streams in which the client has {@link Right#APPEND}, but not {@link Right#WRITE}. The test keeps the rights of now, and any
+     * thread may use it.
+     */
+    public Predicate<StreamName> onlyAppends() {
+        return grant().rights()::onlyAppends;
+    }
+
+    /** True if there is a stream in which the client has {@link Right#APPEND}. */
+    public boolean isAppender() {
+        return isWriter() || !grant().rights().append().isEmpty();
+    }
+
+    /** True if there is a stream in which the client has {@link Right#WRITE}. */
     public boolean isWriter() {
         return isAdmin()
                 || !grant().rights().write().isEmpty()
@@ -107,9 +121,18 @@ public final class Caller {
         Rights rights = rights();
         if (right == Right.READ) {
             if (!rights.mayRead(name)) {
-                throw Problem.noStream(name);
+                throw rights.onlyAppends(name) ? beyondAppend("read", name) : Problem.noStream(name);
             }
-        } else if (right == Right.WRITE) {
+        } else if (right == Right.APPEND && rights.onlyAppends(name)) {
+            if (sender() == null) {
+                throw new Problem(
+                        Problem.Kind.FORBIDDEN,
+                        "the right 'append' needs a JSON Web Token with 'sub', which names the sender; else this needs the right 'write'");
+            }
+        } else if (right == Right.APPEND || right == Right.WRITE) {
+            if (rights.onlyAppends(name)) {
+                throw beyondAppend("write", name);
+            }
             if (!rights.mayWrite(name)) {
                 throw new Problem(
                         Problem.Kind.FORBIDDEN, "this token has no right to write to stream '" + name.value() + "'");
@@ -128,6 +151,13 @@ public final class Caller {
         } else {
             require(right);
         }
+    }
+
+    private static Problem beyondAppend(String right, StreamName name) {
+        return new Problem(
+                Problem.Kind.FORBIDDEN,
+                "this needs the right '" + right + "' for stream '" + name.value()
+                        + "'; 'append' only stores events over HTTP");
     }
 
     /** Checks a right that concerns the whole server. */

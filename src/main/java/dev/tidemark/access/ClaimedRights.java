@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * "read:orders/ metrics"                     scopes with spaces between them
  * </pre>
  *
- * The scope {@code read+write:orders/} stands for two. Other scopes are ignored, because a token may be meant for other services, too.
+ * The scopes {@code read+write:orders/} and {@code read+append:orders/} stand for two each. Other scopes are ignored, because a token may be meant for other services, too.
  */
 final class ClaimedRights {
-    private static final String READ_WRITE = "read+write:";
+    private static final String READ_AND = "read+";
 
     private ClaimedRights() {}
 
@@ -62,6 +62,7 @@ final class ClaimedRights {
     private static Rights ofObject(JsonObject rights, boolean manages) {
         return new Rights(
                 texts(rights.getValue("read")),
+                texts(rights.getValue("append")),
                 texts(rights.getValue("write")),
                 texts(rights.getValue("consume")),
                 manages ? texts(rights.getValue("manage")) : List.of(),
@@ -75,6 +76,7 @@ final class ClaimedRights {
                 .toList();
         Rights rights = new Rights(
                 withoutPrefix("read:", ours),
+                withoutPrefix("append:", ours),
                 withoutPrefix("write:", ours),
                 withoutPrefix("consume:", ours),
                 manages ? withoutPrefix("manage:", ours) : List.of(),
@@ -84,8 +86,8 @@ final class ClaimedRights {
     }
 
     private static Stream<String> single(String scope) {
-        return scope.startsWith(READ_WRITE)
-                ? Stream.of("read:", "write:").map(right -> right + scope.substring(READ_WRITE.length()))
+        return scope.startsWith(READ_AND + "write:") || scope.startsWith(READ_AND + "append:")
+                ? Stream.of("read" + scope.substring(scope.indexOf(':')), scope.substring(READ_AND.length()))
                 : Stream.of(scope);
     }
 

@@ -4,7 +4,9 @@ package dev.tidemark.access;
 public enum Right {
     /** To read, follow and see a stream. */
     READ,
-    /** To append to a stream, which may create it. */
+    /** To store events in a stream that exists, under one's own name, and nothing else. */
+    APPEND,
+    /** To append to a stream, which may create it with a lifetime, or finish it. Includes {@link #APPEND}. */
     WRITE,
     /** To create consumer groups of a stream, and to take and settle their events. Includes {@link #READ}. */
     CONSUME,

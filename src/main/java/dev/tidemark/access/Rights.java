@@ -8,14 +8,16 @@ import java.util.stream.Stream;
  * The rights of a token.
  *
  * @param read prefixes of the names of streams that may be read; an empty prefix means all streams
- * @param write prefixes of the names of streams that may be appended to
+ * @param append prefixes of the names of streams that may only be appended to; see {@link Right#APPEND}
+ * @param write prefixes of the names of streams that may be appended to, created and finished
  * @param consume prefixes of the names of streams whose groups may be used; these streams may be read too
- * @param manage prefixes of the names of streams that may be changed and deleted; these have the three rights above too
+ * @param manage prefixes of the names of streams that may be changed and deleted; these have the rights above too
  * @param admin true if everything is allowed
  * @param metrics true if the metrics of the server may be seen
  */
 public record Rights(
         List<String> read,
+        List<String> append,
         List<String> write,
         List<String> consume,
         List<String> manage,
@@ -26,9 +28,21 @@ public record Rights(
 
     public Rights {
         read = List.copyOf(read);
+        append = List.copyOf(append);
         write = List.copyOf(write);
         consume = List.copyOf(consume);
         manage = List.copyOf(manage);
+    }
+
+    /** Rights without {@code append}. */
+    public Rights(
+            List<String> read,
+            List<String> write,
+            List<String> consume,
+            List<String> manage,
+            boolean admin,
+            boolean metrics) {
+        this(read, List.of(), write, consume, manage, admin, metrics);
     }
 
     /** Rights without {@code manage}. */
@@ -65,6 +79,10 @@ public record Rights(
 
     boolean mayWrite(StreamName name) {
         return mayManage(name) || covers(write, name);
+    }
+
+    boolean onlyAppends(StreamName name) {
+        return !append.isEmpty() && covers(append, name) && !mayWrite(name);
     }
 
     boolean mayManage(StreamName name) {

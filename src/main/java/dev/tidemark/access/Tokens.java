@@ -45,7 +45,7 @@ final class Tokens {
 
     static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
     static final List<String> FIELDS =
-            List.of("sha256", "read", "write", "consume", "manage", "admin", "metrics", "expires");
+            List.of("sha256", "read", "append", "write", "consume", "manage", "admin", "metrics", "expires");
     /** Beginning of our tokens, by which scanners find one that was committed by mistake. */
     private static final String PREFIX = "tdm_";
 
@@ -136,6 +136,7 @@ final class Tokens {
         }
         Rights rights = new Rights(
                 prefixes(fields, "read"),
+                prefixes(fields, "append"),
                 prefixes(fields, "write"),
                 prefixes(fields, "consume"),
                 prefixes(fields, "manage"),
@@ -225,6 +226,7 @@ final class Tokens {
                 .append('"');
         Rights rights = entry.rights();
         text.append(rights.read().isEmpty() ? "" : ", read: " + list(rights.read()));
+        text.append(rights.append().isEmpty() ? "" : ", append: " + list(rights.append()));
         text.append(rights.write().isEmpty() ? "" : ", write: " + list(rights.write()));
         text.append(rights.consume().isEmpty() ? "" : ", consume: " + list(rights.consume()));
         text.append(rights.manage().isEmpty() ? "" : ", manage: " + list(rights.manage()));

@@ -76,9 +76,17 @@ final class TokenCommand implements Runnable {
                     @Nullable
                     List<String> read,
             @Option(
+                            names = "--append",
+                            paramLabel = "PREFIX",
+                            description =
+                                    "Allow only storing events in existing streams with this prefix, under the token's name. May be repeated.")
+                    @Nullable
+                    List<String> append,
+            @Option(
                             names = "--write",
                             paramLabel = "PREFIX",
-                            description = "Allow appending to streams with this prefix. May be repeated.")
+                            description =
+                                    "Allow appending to, creating and finishing streams with this prefix. May be repeated.")
                     @Nullable
                     List<String> write,
             @Option(
@@ -100,16 +108,17 @@ final class TokenCommand implements Runnable {
             @Option(names = "--expires", paramLabel = "AGE", description = "Lifetime of the token, such as 90d.")
                     @Nullable
                     String expires) {
-        Rights rights = new Rights(orNone(read), orNone(write), orNone(consume), orNone(manage), admin, metrics);
+        Rights rights = new Rights(
+                orNone(read), orNone(append), orNone(write), orNone(consume), orNone(manage), admin, metrics);
         if (rights.isEmpty()) {
             throw CommandFailure.usage(
-                    "a token needs a right: --read, --write, --consume, --manage, --metrics or --admin");
+                    "a token needs a right: --read, --append, --write, --consume, --manage, --metrics or --admin");
         }
         String token = edit(tokens -> tokens.create(name, rights, expiry(expires)));
         terminal.print(token + "\n");
         terminal.flush();
         terminal.note("this is the only time that the token of '" + name + "' is shown");
-        Stream.of(orNone(read), orNone(write), orNone(consume), orNone(manage))
+        Stream.of(orNone(read), orNone(append), orNone(write), orNone(consume), orNone(manage))
                 .flatMap(List::stream)
                 .distinct()
                 .forEach(prefix -> CollectionHint.ofPattern(prefix).ifPresent(terminal::note));
@@ -138,6 +147,7 @@ final class TokenCommand implements Runnable {
                             + (rights.admin() ? "  admin" : "")
                             + (rights.metrics() ? "  metrics" : "")
                             + (rights.read().isEmpty() ? "" : "  read " + names(rights.read()))
+                            + (rights.append().isEmpty() ? "" : "  append " + names(rights.append()))
                             + (rights.write().isEmpty() ? "" : "  write " + names(rights.write()))
                             + (rights.consume().isEmpty() ? "" : "  consume " + names(rights.consume()))
                             + (rights.manage().isEmpty() ? "" : "  manage " + names(rights.manage()))

@@ -1,7 +1,6 @@
 package dev.tidemark.http;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.tidemark.access.Caller;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.ExpectedEnd;
 import dev.tidemark.event.Limits;
@@ -17,6 +16,7 @@ import dev.tidemark.ingest.AppendResult;
 import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.LifeOptions;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.runtime.Clock;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
@@ -59,8 +59,8 @@ final class AppendRoute {
         ExpectedEnd expectedEnd = ExpectedEnd.of(
                 exchange.onlyHeader(RequestHeader.IF_MATCH), exchange.onlyHeader(RequestHeader.IF_NONE_MATCH));
         String contentType = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
-        Caller caller = exchange.caller();
-        boolean mayImport = caller.isAdmin();
+        Sender sender = exchange.sender(name);
+        boolean mayImport = exchange.caller().isAdmin();
         String eventTime = exchange.onlyHeader(RequestHeader.EVENT_TIME);
         String contentEncoding = RequestHeader.joined(exchange.request.headers(), HttpHeaders.CONTENT_ENCODING);
         String names = parameters.text("headers");
@@ -68,8 +68,7 @@ final class AppendRoute {
                 parameters.flag("split", false),
                 parameters.flag("cloudevent", false),
                 exchange.request.headers(),
-                names == null ? null : BodyOptions.keep(names, eventHeaders, exchange.request.headers()),
-                caller.sender());
+                names == null ? null : BodyOptions.keep(names, eventHeaders, exchange.request.headers()));
         int member = (int) parameters.number("member", exchange.member, 0, Setting.STRIPES_MAX - 1);
         LifeOptions life = LifeOptions.of(parameters::text);
         exchange.body.collect("limits.body_bytes", limits.bodyBytesMax(), (body, share) -> {
@@ -86,6 +85,7 @@ final class AppendRoute {
                     exchange.peer.identity(),
                     archived,
                     mayImport,
+                    sender,
                     options,
                     member,
                     life);

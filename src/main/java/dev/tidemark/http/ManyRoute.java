@@ -1,10 +1,10 @@
 package dev.tidemark.http;
 
 import dev.tidemark.access.Caller;
-import dev.tidemark.access.Right;
 import dev.tidemark.backend.Backend;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Problem;
+import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.exchange.Exchange;
 import dev.tidemark.http.exchange.HttpMetrics;
 import dev.tidemark.http.exchange.ProblemJson;
@@ -14,6 +14,7 @@ import dev.tidemark.ingest.LifeOptions;
 import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.VertxLoops;
@@ -22,6 +23,7 @@ import io.vertx.core.http.HttpHeaders;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 
 /** {@code POST /v1/events}: appends to many streams. Status 200 or 201 means that all parts are stored, because many senders check only the status. */
 final class ManyRoute {
@@ -50,7 +52,8 @@ final class ManyRoute {
     }
 
     void handle(Exchange exchange) {
-        Caller caller = writer(exchange);
+        checkWriter(exchange);
+        Function<StreamName, Sender> senders = exchange.senders();
         Parameters parameters = Parameters.of(exchange.target.query(), PARAMETERS);
         boolean rescueLate = parameters.choice("late", "", "rescue").equals("rescue");
         boolean ids = parameters.flag("ids", false);
@@ -82,20 +85,19 @@ final class ManyRoute {
                                 producer,
                                 exchange.peer.identity(),
                                 life.lifetimes(),
-                                name -> caller.require(Right.WRITE, name),
+                                name -> exchange.permit(senders.apply(name), name),
                                 exchange::hasEnded,
-                                caller.sender())));
+                                senders)));
     }
 
     /** Checks that the caller may write to some stream, so that only writers get memory for a body. */
-    private static Caller writer(Exchange exchange) {
+    private static void checkWriter(Exchange exchange) {
         Caller caller = exchange.caller();
         caller.requireKnown();
-        if (!caller.isWriter()) {
+        if (!caller.isAppender()) {
             throw new Problem(Problem.Kind.FORBIDDEN, "this token has no right to write to any stream");
         }
         exchange.checkTraffic();
-        return caller;
     }
 
     private void append(Exchange exchange, boolean ids, ManyRequest request) {

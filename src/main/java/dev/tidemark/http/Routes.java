@@ -74,7 +74,7 @@ final class Routes {
         router = Router.router(vertx);
         StreamRoutes streams = new StreamRoutes(backend, members);
         HealthRoutes server = new HealthRoutes(vertx, backend.health(), files);
-        ofStream(APPEND, Right.WRITE, "/events", append::handle, HttpMethod.POST);
+        ofStream(APPEND, Right.APPEND, "/events", append::handle, HttpMethod.POST);
         at("append_many", ManyRoute.PATH, new ManyRoute(backend, limits, metrics, clock)::handle, HttpMethod.POST);
         ofStream(TAIL, Right.READ, "/tail", compressed(read::tail), HttpMethod.GET, HttpMethod.HEAD);
         ofStream("read", Right.READ, "/events", compressed(read::range), HttpMethod.GET, HttpMethod.HEAD);
@@ -245,7 +245,7 @@ final class Routes {
             read.tail(exchange, exchange.permitted(Right.READ));
         } else if (method.equals(HttpMethod.POST) && exchange.target.isBelowStream("/events")) {
             exchange.route = APPEND;
-            append.handle(exchange, exchange.permitted(Right.WRITE));
+            append.handle(exchange, exchange.permitted(Right.APPEND));
         } else if (method.equals(HttpMethod.GET) && exchange.target.isBelowStream("/subscribe")) {
             exchange.route = SUBSCRIBE;
             follow.webSocket(exchange);

@@ -22,12 +22,11 @@ final class AddedHeaders {
      * The events with all their headers; the same list if they have none. The caller checks the right to import.
      *
      * @param kept see {@link BodyOptions#kept}
-     * @param sender see {@link BodyOptions#sender}
      * @throws Problem bad request, or too large
      */
     static List<NewEvent> to(
-            List<NewEvent> events, @Nullable Map<String, String> kept, @Nullable String sender, BodyParser parser) {
-        if (kept == null && !Headers.areIn(events)) {
+            List<NewEvent> events, @Nullable Map<String, String> kept, Sender sender, BodyParser parser) {
+        if (kept == null && !sender.onlyAppends() && !Headers.areIn(events)) {
             return events;
         }
         List<NewEvent> all = new ArrayList<>(events.size());
@@ -55,24 +54,28 @@ final class AddedHeaders {
     }
 
     /** Like {@link #to}, for a {@link Part}. Stored headers can be longer than sent ones, and the part must still fit a call between nodes. */
-    static List<NewEvent> toPart(List<NewEvent> events, @Nullable String sender, BodyParser parser) {
+    static List<NewEvent> toPart(List<NewEvent> events, Sender sender, BodyParser parser) {
         List<NewEvent> all = to(events, null, sender, parser);
         SharedParts.checkSize(NewEvent.bytes(all), Limits.PART_BYTES_MAX, "bytes");
         return all;
     }
 
-    private static String typeOf(NewEvent event, @Nullable Map<String, String> kept, @Nullable String sender) {
-        if (kept == null && !event.type().contains(Headers.SENDER)) {
+    private static String typeOf(NewEvent event, @Nullable Map<String, String> kept, Sender sender) {
+        if (kept == null && !sender.onlyAppends() && !event.type().contains(Headers.SENDER)) {
             return event.type();
         }
         SortedMap<String, String> headers = Headers.split(event.type());
         headers.putAll(kept == null ? Map.of() : kept);
+        if (sender.onlyAppends()) {
+            headers.putIfAbsent(Headers.SENDER, "");
+        }
         if (headers.remove(Headers.SENDER, "")) {
-            if (sender == null) {
+            String name = sender.name();
+            if (name == null) {
                 throw Problem.badRequest("the header '" + Headers.SENDER
                         + "' needs a token of auth.tokens_file, or a JSON Web Token with 'sub'");
             }
-            Headers.add(headers, Headers.SENDER, sender);
+            Headers.add(headers, Headers.SENDER, name);
         } else if (headers.containsKey(Headers.SENDER) && event.importId() == null) {
             throw Problem.badRequest(
                     "the header '" + Headers.SENDER + "' must be empty, because the server fills in its value");

@@ -37,6 +37,7 @@ public record AppendRequest(
         String connection,
         boolean archived,
         boolean mayImport,
+        Sender sender,
         BodyOptions options,
         int member,
         LifeOptions life) {

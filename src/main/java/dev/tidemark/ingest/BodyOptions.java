@@ -19,32 +19,24 @@ import org.jspecify.annotations.Nullable;
  * @param cloudEvent the attributes to store with the body ({@code cloudevent=true}), else null
  * @param dropsCloudEvent true if the headers hold a CloudEvent's attributes, and the request doesn't ask to store them
  * @param kept the request's headers that each event gets; null without the parameter {@code headers}
- * @param sender the client, as the value of {@link Headers#SENDER}; null if no token names the client
  */
 public record BodyOptions(
         boolean split,
         @Nullable CloudEvent cloudEvent,
         boolean dropsCloudEvent,
-        @Nullable Map<String, String> kept,
-        @Nullable String sender) {
-    public static final BodyOptions NONE = new BodyOptions(false, null, false, null, null);
+        @Nullable Map<String, String> kept) {
+    public static final BodyOptions NONE = new BodyOptions(false, null, false, null);
 
     /** Reads the options of a request from its parameters and headers. */
     public static BodyOptions of(
-            boolean split,
-            boolean cloudEvent,
-            MultiMap headers,
-            @Nullable Map<String, String> kept,
-            @Nullable String sender) {
+            boolean split, boolean cloudEvent, MultiMap headers, @Nullable Map<String, String> kept) {
         if (!cloudEvent) {
             boolean drops = headers.contains(CloudEvent.VERSION);
-            return split || drops || kept != null || sender != null
-                    ? new BodyOptions(split, null, drops, kept, sender)
-                    : NONE;
+            return split || drops || kept != null ? new BodyOptions(split, null, drops, kept) : NONE;
         }
         CloudEvent binary = CloudEvent.of(headers, headers.get("Content-Type"));
         // A CloudEvent of binary mode is one event, also if its data is an array.
-        return new BodyOptions(split && binary == null, binary, false, kept, sender);
+        return new BodyOptions(split && binary == null, binary, false, kept);
     }
 
     /**

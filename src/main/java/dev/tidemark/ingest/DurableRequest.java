@@ -21,4 +21,5 @@ public record DurableRequest(
         Buffer body,
         BodyMemory.Share share,
         boolean closes,
+        Sender sender,
         String connection) {}

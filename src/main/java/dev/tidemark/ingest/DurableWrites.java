@@ -16,6 +16,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.event.settings.Units;
+import dev.tidemark.ingest.body.BodyParser;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
@@ -54,6 +55,7 @@ public final class DurableWrites {
     private final Streams streams;
     private final StreamWriter writer;
     private final DurableBatches batches;
+    private final BodyParser parser;
     private final EventLoop.Current loops;
 
     /** The requests with number 0 that have come, and have no outcome yet. */
@@ -87,6 +89,7 @@ public final class DurableWrites {
         this.writer = writer;
         this.loops = loops;
         batches = new DurableBatches(reading, limits);
+        parser = new BodyParser(limits);
     }
 
     /** The type in which a stream is read and written. */
@@ -103,6 +106,15 @@ public final class DurableWrites {
             checkOrder(found);
             return found;
         });
+    }
+
+    /** Like {@link #find}, for an append. */
+    public Future<LiveStream> find(DurableRequest request) {
+        return find(request.name())
+                .recover(failure -> Future.failedFuture(
+                        request.sender().onlyAppends() && Problem.isNotFound(failure)
+                                ? Sender.refusalToCreate(request.name())
+                                : failure));
     }
 
     private static void checkOrder(LiveStream stream) {
@@ -208,8 +220,12 @@ public final class DurableWrites {
      */
     public Future<AppendResult> append(
             LiveStream stream, DurableRequest request, ProducerHeaders headers, @Nullable String sequence) {
+        Sender sender = request.sender();
+        sender.forbid(request.closes(), "closing a stream");
+        sender.forbid(sequence != null, "Stream-Seq, which refuses the appends of others,");
         checkWritable(stream);
-        Producer producer = headers.producer();
+        Producer sent = headers.producer();
+        Producer producer = sent == null ? null : sender.own(sent);
         String type = request.contentType();
         boolean hasBody = request.body().length() > 0;
         if (hasBody && (type == null || type.isBlank())) {
@@ -319,8 +335,11 @@ public final class DurableWrites {
             @Nullable ProducerRequest once,
             @Nullable ExpectedEnd end,
             WriterOrder order) {
-        List<NewEvent> events = request.closes() ? new LifeOptions(CLOSED, Map.of()).around(data) : data;
-        return writer.append(
+        Sender sender = request.sender();
+        List<NewEvent> events = request.closes()
+                ? new LifeOptions(CLOSED, Map.of()).around(data)
+                : sender.onlyAppends() ? AddedHeaders.to(data, null, sender, parser) : data;
+        Future<AppendResult> stored = writer.append(
                 stream,
                 new StreamWriter.Request(
                         stream.name(),
@@ -334,6 +353,7 @@ public final class DurableWrites {
                         Map.of(),
                         order),
                 request.share());
+        return sender.loggingFinish(events, request.connection(), stored);
     }
 
     private static boolean hasType(LiveStream stream, String type) {

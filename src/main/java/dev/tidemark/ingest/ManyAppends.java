@@ -78,11 +78,12 @@ public final class ManyAppends {
             // The futures under way must not hold the request, and with it the body.
             Consumer<StreamName> mustWrite = request.mustWrite();
             BooleanSupplier abandoned = request.abandoned();
+            Function<Part, Future<AppendResult>> storing = storeFor(request.senders());
             byte[] small = BodyReading.smallBody(format, packed, request.body());
             return small != null
-                    ? begin(parse.apply(small), mustWrite, abandoned)
+                    ? begin(parse.apply(small), storing, mustWrite, abandoned)
                     : callers.here(bodies.onWorker(parse, packed, request.body(), request.share()))
-                            .compose(parts -> begin(parts, mustWrite, abandoned));
+                            .compose(parts -> begin(parts, storing, mustWrite, abandoned));
         } catch (Problem e) {
             return Future.failedFuture(BodyReading.storedNothing(e));
         } catch (RuntimeException e) {
@@ -101,14 +102,19 @@ public final class ManyAppends {
         Consumer<StreamName> mustWrite = request.mustWrite();
         BooleanSupplier abandoned = request.abandoned();
         BodyMemory.Share share = request.share();
+        Function<Part, Future<AppendResult>> storing = storeFor(request.senders());
         return readShared(request)
                 .compose(shared -> {
                     PartRunner parts =
-                            new PartRunner(shared.permitted(mustWrite), store, abandoned, callers, clock, underWay);
+                            new PartRunner(shared.permitted(mustWrite), storing, abandoned, callers, clock, underWay);
                     parts.run().onComplete(ended -> share.release());
                     return parts.untilStalled(loop, stillMs).map(shared::outcomes);
                 })
                 .onFailure(refused -> share.release());
+    }
+
+    private Function<Part, Future<AppendResult>> storeFor(Function<StreamName, Sender> senders) {
+        return part -> senders.apply(part.stream()).loggingFinish(part.events(), part.connection(), store.apply(part));
     }
 
     private Future<SharedParts> readShared(ManyRequest request) {
@@ -163,13 +169,26 @@ public final class ManyAppends {
             List<NewEvent> events = request.rescueLate()
                     ? lines.events().stream().map(NewEvent::rescuedIfLate).toList()
                     : lines.events();
+            Sender sender = request.senders().apply(lines.stream());
+            try {
+                sender.check(events, lifetimes);
+            } catch (Problem refusal) {
+                throw BodyParser.onLine(refusal, events.get(events.size() - 1).line());
+            }
             ProducerRequest once = producer == null || hashes == null
                     ? null
-                    : new ProducerRequest(producer, hashes.of(events), request.connection());
-            events = AddedHeaders.toPart(events, request.sender(), parser);
+                    : new ProducerRequest(sender.own(producer), hashes.of(events), request.connection());
+            events = AddedHeaders.toPart(events, sender, parser);
             eventBytes += NewEvent.bytes(events);
             parser.checkTotal(eventBytes);
-            parts.add(new Part(lines.stream(), AppendRequest.WHOLE, events, once, request.connection(), lifetimes));
+            parts.add(new Part(
+                    lines.stream(),
+                    AppendRequest.WHOLE,
+                    events,
+                    once,
+                    request.connection(),
+                    lifetimes,
+                    sender.onlyAppends()));
             bytes += heapBytes(events);
         }
         request.share().need(bytes);
@@ -186,7 +205,10 @@ public final class ManyAppends {
     }
 
     private Future<List<PartOutcome>> begin(
-            List<Part> parts, Consumer<StreamName> mustWrite, BooleanSupplier abandoned) {
+            List<Part> parts,
+            Function<Part, Future<AppendResult>> storing,
+            Consumer<StreamName> mustWrite,
+            BooleanSupplier abandoned) {
         for (Part part : parts) {
             try {
                 mustWrite.accept(part.stream());
@@ -195,7 +217,7 @@ public final class ManyAppends {
                 return Future.failedFuture(BodyReading.storedNothing(BodyParser.onLine(refusal, line)));
             }
         }
-        return new PartRunner(parts, store, abandoned, callers, clock, underWay).run();
+        return new PartRunner(parts, storing, abandoned, callers, clock, underWay).run();
     }
 
     /**

@@ -7,6 +7,7 @@ import io.vertx.core.buffer.Buffer;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param lifetimes for the streams that the request creates
  * @param mustWrite throws a problem if the client may not write to a stream; called on the caller's event loop
  * @param abandoned true once the client has left; called on the caller's event loop
- * @param sender see {@link BodyOptions#sender}
+ * @param senders the client as the sender for a stream; called on any thread
  */
 public record ManyRequest(
         @Nullable String contentType,
@@ -29,7 +30,7 @@ public record ManyRequest(
         Map<Setting, ?> lifetimes,
         Consumer<StreamName> mustWrite,
         BooleanSupplier abandoned,
-        @Nullable String sender) {
+        Function<StreamName, Sender> senders) {
 
     /** True if a {@code Content-Type} header is that of {@link ManyAppends#appendShared}. */
     public static boolean isShared(@Nullable String contentType) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param once makes the part exactly-once; null without a producer
  * @param connection see {@link AppendRequest#connection}
  * @param lifetimes for the stream, if the part creates it
+ * @param onlyAppends true if the part must not create the stream; see {@link Sender#onlyAppends}
  */
 public record Part(
         StreamName stream,
@@ -24,11 +25,12 @@ public record Part(
         List<NewEvent> events,
         @Nullable ProducerRequest once,
         String connection,
-        Map<Setting, Object> lifetimes) {
+        Map<Setting, Object> lifetimes,
+        boolean onlyAppends) {
 
     /** The same part for the member of a spread stream that takes the events of this producer, or else of this connection. */
     public Part forMemberAmong(int members) {
         int chosen = StreamWriter.stripeOf(once == null ? null : once.producer(), connection, members);
-        return new Part(stream, chosen, events, once, connection, lifetimes);
+        return new Part(stream, chosen, events, once, connection, lifetimes, onlyAppends);
     }
 }

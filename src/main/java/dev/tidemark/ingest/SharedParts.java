@@ -85,11 +85,13 @@ final class SharedParts {
         checkSize(body.length, Limits.PART_BYTES_MAX, "bytes");
         List<NewEvent> events = parser.parse(format, body, time);
         checkSize(events.size(), Limits.PART_EVENTS_MAX, "events");
-        if (events.get(0).importId() != null) {
+        Sender sender = request.senders().apply(stream);
+        if (events.get(0).importId() != null && !sender.onlyAppends()) {
             throw new Problem(
                     Problem.Kind.BAD_BODY, "events with ids are an import; send them to /v1/streams/{stream}/events");
         }
-        events = AddedHeaders.toPart(events, request.sender(), parser);
+        sender.check(events, request.lifetimes());
+        events = AddedHeaders.toPart(events, sender, parser);
         Part part = new Part(
                 stream,
                 AppendRequest.WHOLE,
@@ -99,9 +101,12 @@ final class SharedParts {
                 producer == null
                         ? null
                         : new ProducerRequest(
-                                producer, StreamIngest.hash(format, time, null, body), request.connection()),
+                                sender.own(producer),
+                                StreamIngest.hash(format, time, null, body),
+                                request.connection()),
                 request.connection(),
-                Map.copyOf(request.lifetimes()));
+                Map.copyOf(request.lifetimes()),
+                sender.onlyAppends());
         String hint = events.size() == 1 ? BodyAdvice.ofOneEvent(format, head.containsKey("content_type"), body) : null;
         return new Entry(framed.stream(), part, null, hint);
     }

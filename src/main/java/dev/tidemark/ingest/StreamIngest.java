@@ -90,13 +90,19 @@ public final class StreamIngest implements Ingest {
                                     packed,
                                     request.body(),
                                     request.share())
-                            .compose(good -> writer.append(good, request.share()))
-                    : writer.append(parse(request, format, time, producer, small), request.share());
+                            .compose(good -> write(good, request))
+                    : write(parse(request, format, time, producer, small), request);
         } catch (Problem e) {
             return Future.failedFuture(BodyReading.storedNothing(e));
         } catch (RuntimeException e) {
             return Future.failedFuture(e);
         }
+    }
+
+    private Future<AppendResult> write(StreamWriter.Request parsed, AppendRequest request) {
+        Sender sender = request.sender();
+        return sender.loggingFinish(
+                parsed.events(), parsed.connection(), writer.append(parsed, request.share(), sender.onlyAppends()));
     }
 
     @Override
@@ -135,12 +141,14 @@ public final class StreamIngest implements Ingest {
         List<NewEvent> data = cloudEvent != null
                 ? parser.parse(cloudEvent, format, body, time)
                 : finish != null && body.length == 0 ? List.of() : parser.parse(format, body, time);
+        Sender sender = request.sender();
+        sender.forbid(finish != null, "finishing a stream");
+        sender.check(data, request.life().lifetimes());
         if (kept != null && data.isEmpty()) {
             throw Problem.badParameter(
                     "headers", "parameter 'headers' needs an event, because a finish takes no headers");
         }
-        List<NewEvent> events = request.life()
-                .around(AddedHeaders.to(data, kept, request.options().sender(), parser));
+        List<NewEvent> events = request.life().around(AddedHeaders.to(data, kept, sender, parser));
         byte[] said = cloudEvent == null ? body : events.get(0).payload();
         if (events.get(0).importId() != null && !request.mayImport()) {
             throw new Problem(
@@ -155,7 +163,8 @@ public final class StreamIngest implements Ingest {
                         : events,
                 producer == null
                         ? null
-                        : new ProducerRequest(producer, hash(format, time, finish, said), request.connection()),
+                        : new ProducerRequest(
+                                sender.own(producer), hash(format, time, finish, said), request.connection()),
                 request.expectedEnd(),
                 request.connection(),
                 request.archived(),

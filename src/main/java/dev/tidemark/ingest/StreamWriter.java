@@ -92,10 +92,22 @@ final class StreamWriter {
     /**
      * Stores the events of a request. The stream is found or created only now, when the whole request is known to be
      * valid.
+     *
+     * @param onlyAppends see {@link Sender#onlyAppends}
      */
-    Future<AppendResult> append(Request request, BodyMemory.Share share) {
+    Future<AppendResult> append(Request request, BodyMemory.@Nullable Share share, boolean onlyAppends) {
+        int weight = weight(request.events(), share);
         // Only its head creates a spread stream.
-        return append(request, weight(request.events(), share), request.member() == AppendRequest.WHOLE);
+        boolean isWhole = request.member() == AppendRequest.WHOLE;
+        if (!onlyAppends || !isWhole) {
+            return append(request, weight, isWhole);
+        }
+        return streams.use(request.stream())
+                .compose(known -> known == null
+                        ? Future.failedFuture(streams.absent(request.stream()))
+                        : store(known, request, weight, 0))
+                .recover(failure -> Future.failedFuture(
+                        Problem.isNotFound(failure) ? Sender.refusalToCreate(request.stream()) : failure));
     }
 
     /** Stores the events in this very stream, and in no later one of its name. */
@@ -133,7 +145,7 @@ final class StreamWriter {
                 null,
                 part.lifetimes(),
                 WriterOrder.ANY);
-        return append(request, weight(part.events(), null), part.member() == AppendRequest.WHOLE);
+        return append(request, null, part.onlyAppends());
     }
 
     private Future<AppendResult> append(Request request, int weight, boolean creates) {
@@ -289,7 +301,7 @@ final class StreamWriter {
             return 0;
         }
         long hash = FNV_BASIS;
-        for (byte b : (producer == null ? connection : producer.id()).getBytes(StandardCharsets.UTF_8)) {
+        for (byte b : (producer == null ? connection : producer.sentId()).getBytes(StandardCharsets.UTF_8)) {
             hash = (hash ^ (b & 0xff)) * FNV_PRIME;
         }
         hash ^= hash >>> 32;

@@ -74,6 +74,9 @@ public record ClusterWrites(Shards shards, SpreadMap spreads) implements Writes 
     }
 
     private static Future<AppendResult> send(WriteCalls owner, @Nullable StreamId spread, Part part) {
+        if (part.onlyAppends()) {
+            return owner.storePartInExisting(spread, part);
+        }
         return Headers.areIn(part.events()) ? owner.storePartWithHeaders(spread, part) : owner.storePart(spread, part);
     }
 

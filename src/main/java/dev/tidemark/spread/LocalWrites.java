@@ -48,6 +48,11 @@ public record LocalWrites(Streams streams, Writes writes) implements WriteCalls 
         return storePart(spread, part);
     }
 
+    @Override
+    public Future<AppendResult> storePartInExisting(@Nullable StreamId spread, Part part) {
+        return storePart(spread, part);
+    }
+
     /**
      * The refusal of a write whose caller is wrong about the stream. Null if the stream is as expected: whole, or a
      * member of {@code spread}.

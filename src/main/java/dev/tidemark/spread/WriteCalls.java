@@ -42,6 +42,10 @@ public interface WriteCalls {
     @RunsOnce
     Future<AppendResult> storePartWithHeaders(@Nullable StreamId spread, Part part);
 
+    /** Like {@link #storePart}, for a {@link Part#onlyAppends}. An older node lacks this call, and so can't create a stream for such a part. */
+    @RunsOnce
+    Future<AppendResult> storePartInExisting(@Nullable StreamId spread, Part part);
+
     Future<Void> create(StreamName name);
 
     /** See {@link dev.tidemark.stream.Streams#expire}. */

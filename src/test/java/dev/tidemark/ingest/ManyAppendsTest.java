@@ -84,7 +84,7 @@ class ManyAppendsTest {
                 Map.of(),
                 name -> {},
                 () -> abandoned,
-                null);
+                name -> Sender.UNNAMED);
     }
 
     private static String streams(int count) {

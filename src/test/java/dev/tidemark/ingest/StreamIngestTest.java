@@ -107,6 +107,7 @@ class StreamIngestTest {
                 "",
                 archived,
                 true,
+                Sender.UNNAMED,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
                 LifeOptions.NONE);
@@ -285,6 +286,7 @@ class StreamIngestTest {
                 "",
                 false,
                 true,
+                Sender.UNNAMED,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
                 LifeOptions.NONE));
@@ -305,6 +307,7 @@ class StreamIngestTest {
                 "",
                 false,
                 true,
+                Sender.UNNAMED,
                 BodyOptions.NONE,
                 AppendRequest.WHOLE,
                 LifeOptions.NONE);

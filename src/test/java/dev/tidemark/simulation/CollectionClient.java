@@ -174,7 +174,7 @@ final class CollectionClient {
                         last);
                 History.Sent sent = stream.events.get(at);
                 world.check(
-                        sent == null || Objects.equals(sent.headers, event.getJsonObject("headers")),
+                        sent == null || Objects.equals(sent.storedHeaders(), event.getJsonObject("headers")),
                         "%s has changed the headers of %s",
                         name,
                         at);

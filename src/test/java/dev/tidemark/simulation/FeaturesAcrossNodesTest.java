@@ -20,6 +20,7 @@ import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.ingest.body.FramedPart;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.read.TailAnswer;
@@ -294,7 +295,7 @@ class FeaturesAcrossNodesTest {
                 Map.of(),
                 name -> {},
                 () -> false,
-                null);
+                name -> Sender.UNNAMED);
         List<PartOutcome> outcomes = scene.await(
                 via.send(backend -> backend.many().appendShared(request, VertxLoops.of(Vertx.currentContext()), 500)));
         return assertInstanceOf(PartOutcome.Stored.class, outcomes.get(0)).result();

@@ -35,6 +35,14 @@ final class History {
 
         /** Null if the event has none. */
         JsonObject headers;
+        /** The sender that the server must add to the headers; null for none. */
+        String sender;
+
+        JsonObject storedHeaders() {
+            return sender == null
+                    ? headers
+                    : (headers == null ? new JsonObject() : headers.copy()).put(Headers.SENDER, sender);
+        }
 
         long knownMs;
         boolean isRefused;
@@ -210,7 +218,7 @@ final class History {
                 text);
         String headers = Headers.json(event.type());
         world.check(
-                Objects.equals(known.headers, headers == null ? null : new JsonObject(headers)),
+                Objects.equals(known.storedHeaders(), headers == null ? null : new JsonObject(headers)),
                 "%s has event %d with the headers %s",
                 id,
                 known.number,

@@ -16,6 +16,7 @@ import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.BodyOptions;
 import dev.tidemark.ingest.LifeOptions;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.keeper.KeeperStream;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.read.ReadRequest;
@@ -166,6 +167,7 @@ class ScriptedClient {
                 connection,
                 false,
                 true,
+                Sender.UNNAMED,
                 BodyOptions.NONE,
                 member,
                 new LifeOptions(null, Map.of()));

@@ -9,6 +9,7 @@ import dev.tidemark.ingest.BodyMemory;
 import dev.tidemark.ingest.DurableRequest;
 import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.simulation.machine.World;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -73,7 +74,14 @@ final class Sequences {
     private Future<AppendResult> send(History stream, History.Sent event, long sequence) {
         StreamName name = stream.kind.stream;
         DurableRequest request = new DurableRequest(
-                name, ContentType.JSON, null, Buffer.buffer(event.payload), bodies.share(() -> {}), false, "client#0");
+                name,
+                ContentType.JSON,
+                null,
+                Buffer.buffer(event.payload),
+                bodies.share(() -> {}),
+                false,
+                Sender.UNNAMED,
+                "client#0");
         long sentMs = site.owner.machine.clock().wallMs();
         return site.send(name, "append " + event.number + " to " + stream.id + " in sequence " + sequence, backend -> {
                     DurableWrites writes = backend.ingest().durable(name);

@@ -17,6 +17,7 @@ import dev.tidemark.ingest.ManyRequest;
 import dev.tidemark.ingest.PartOutcome;
 import dev.tidemark.ingest.ProducerHeaders;
 import dev.tidemark.ingest.ReadyEvents;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.ingest.body.FramedPart;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.simulation.machine.World;
@@ -47,6 +48,7 @@ final class Writers {
         History stream;
         final List<History.Sent> events = new ArrayList<>();
         ProducerHeaders producer = ProducerHeaders.NONE;
+        Sender sender = Sender.UNNAMED;
         String eventTime;
         String finish;
         /** Negative if the producer or the connection chooses. */
@@ -194,7 +196,30 @@ final class Writers {
                 withKeys.add(request);
             }
         }
+        boolean goesOn = isRemembered
+                && request.producer.id() != null
+                && request.producer.id().equals(last.producer.id());
+        if (goesOn ? last.sender.onlyAppends() : sendsHeaders && numbers % 11 == 0) {
+            onlyAppend(request);
+        }
         return request;
+    }
+
+    /** Makes the request one of a client that has only the right to append. It takes the key of an earlier request, which mustn't make it a retry. */
+    private void onlyAppend(Request request) {
+        world.count("appends without the right to write");
+        request.sender = new Sender(request.producer.key() == null ? "jwt:page" : "jwt:page-" + numbers, true);
+        request.finish = null;
+        if (request.producer.key() != null) {
+            request.producer = withKeys.stream()
+                    .filter(other -> other.stream.equals(request.stream))
+                    .findFirst()
+                    .orElseThrow()
+                    .producer;
+        }
+        for (History.Sent event : request.events) {
+            event.sender = request.sender.name();
+        }
     }
 
     /** A new request with an idempotency key. Each call sends it. */
@@ -362,7 +387,11 @@ final class Writers {
                 Map.of(),
                 name -> {},
                 () -> false,
-                null);
+                name -> parts.stream()
+                        .filter(part -> part.stream.kind.stream.equals(name))
+                        .findFirst()
+                        .orElseThrow()
+                        .sender);
         String what = "append "
                 + parts.stream()
                         .map(part -> part.events.get(0).number + " to " + part.stream.id)
@@ -466,6 +495,7 @@ final class Writers {
                 connection,
                 mayAwaitArchive && !request.stream.kind.hasWindow() && world.oneIn(8),
                 false,
+                request.sender,
                 BodyOptions.NONE,
                 kind.members() > 1 ? member : AppendRequest.WHOLE,
                 new LifeOptions(request.finish, Map.of()));

@@ -15,6 +15,7 @@ import dev.tidemark.ingest.DurableRequest;
 import dev.tidemark.ingest.DurableWrites;
 import dev.tidemark.ingest.Ingest;
 import dev.tidemark.ingest.ProducerHeaders;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.read.Reads;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.Streams;
@@ -60,7 +61,7 @@ public final class DurableRoutes {
         exchange.response.headers().set(DurableHeaders.RESOURCE_POLICY, "same-origin");
         switch (exchange.request.method().name()) {
             case "PUT" -> create(exchange, permitted(exchange, "durable_put", Right.WRITE));
-            case "POST" -> append(exchange, permitted(exchange, "durable_append", Right.WRITE));
+            case "POST" -> append(exchange, permitted(exchange, "durable_append", Right.APPEND));
             case "DELETE" -> delete(exchange, permitted(exchange, "durable_delete", Right.MANAGE));
             case "HEAD" -> head(exchange, permitted(exchange, "durable_head", Right.READ));
             default -> read(exchange, permitted(exchange, "durable_read", Right.READ));
@@ -84,11 +85,12 @@ public final class DurableRoutes {
         String type = exchange.onlyHeader(RequestHeader.CONTENT_TYPE);
         String encoding = RequestHeader.joined(exchange.request.headers(), HttpHeaders.CONTENT_ENCODING);
         boolean closes = DurableHeaders.closes(exchange);
+        Sender sender = exchange.sender(name);
         exchange.body.collect(
                 "limits.body_bytes",
                 options.limits().bodyBytesMax(),
-                (body, share) -> then.accept(
-                        new DurableRequest(name, type, encoding, body, share, closes, exchange.peer.identity())));
+                (body, share) -> then.accept(new DurableRequest(
+                        name, type, encoding, body, share, closes, sender, exchange.peer.identity())));
     }
 
     /** Runs a write, and releases the body's memory before either callback runs. */
@@ -161,7 +163,7 @@ public final class DurableRoutes {
         withBody(exchange, name, request -> {
             long beganNs = exchange.nowNs();
             Future<LiveStream> found =
-                    Future.succeededFuture().compose(now -> ingest.durable(name).find(name));
+                    Future.succeededFuture().compose(now -> ingest.durable(name).find(request));
             exchange.on(found.onFailure(failure -> exchange.later(exchange.body::release)), stream -> {
                 AppendResponse response = new AppendResponse(exchange, stream, reads, producer);
                 Consumer<AppendResult> stored = result -> {

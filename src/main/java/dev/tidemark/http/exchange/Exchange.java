@@ -9,6 +9,7 @@ import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.http.HttpEdge;
 import dev.tidemark.http.json.JsonOut;
+import dev.tidemark.ingest.Sender;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.VertxBuffers;
 import dev.tidemark.runtime.VertxLoops;
@@ -31,6 +32,7 @@ import io.vertx.core.net.NetSocket;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -130,6 +132,28 @@ public final class Exchange {
         caller().require(needed, name);
         checkTraffic();
         return name;
+    }
+
+    /**
+     * Returns the client as the sender for a stream, by its rights of now. Any thread may use the result. The rights may change, so check a sender with {@link
+     * #permit} after this call.
+     */
+    public Function<StreamName, Sender> senders() {
+        String name = caller().sender();
+        Predicate<StreamName> onlyAppends = caller().onlyAppends();
+        return stream -> new Sender(name, onlyAppends.test(stream));
+    }
+
+    /** Checks that the client has the right for an append as this sender. */
+    public void permit(Sender sender, StreamName stream) {
+        caller().require(sender.onlyAppends() ? Right.APPEND : Right.WRITE, stream);
+    }
+
+    /** The sender of this request's append, with its right checked. */
+    public Sender sender(StreamName stream) {
+        Sender sender = senders().apply(stream);
+        permit(sender, stream);
+        return sender;
     }
 
     /** Checks that the client is within its limit of bytes per second. */

@@ -149,7 +149,7 @@ public final class RequestForwarder {
             passOn(exchange, stream, Buffer.buffer());
         } else {
             // Only writers get memory for a body.
-            var unused = exchange.permitted(Right.WRITE);
+            var unused = exchange.permitted(Right.APPEND);
             exchange.body.collect("limits.body_bytes", bodyBytesMax, (body, share) -> passOn(exchange, stream, body));
         }
         return true;

@@ -1,5 +1,6 @@
 package dev.tidemark.keeper.append;
 
+import dev.tidemark.event.Producer;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -10,11 +11,16 @@ import java.util.Map;
  * slots are refused first, and clients that hold few still find one. One thread.
  *
  * <p>Clients are named {@code address#connection}. The empty name stands for all clients from before this process.
+ *
+ * <p>A sender with only the right to append is one client on all its connections. It always needs to hold fewer slots than are left, so it can take only
+ * half of the free ones.
  */
 final class ClientSlots {
     static final String UNKNOWN = "";
     private static final int RESERVE_PART = 8;
     private static final int FOR_OTHER_ADDRESSES_PART = 4;
+
+    private static final String OWNER = "\t";
 
     private final int max;
     private final int reserve;
@@ -24,6 +30,16 @@ final class ClientSlots {
     ClientSlots(int max) {
         this.max = max;
         this.reserve = max / RESERVE_PART;
+    }
+
+    /** The client whose slot a producer takes: its {@link Producer#owner}, or else the connection. */
+    static String clientOf(Producer producer, String connection) {
+        String owner = producer.owner();
+        return owner == null ? connection : OWNER + owner + "#";
+    }
+
+    static boolean isOwner(String client) {
+        return client.startsWith(OWNER);
     }
 
     /** Number of slots including the reserve. */
@@ -62,7 +78,7 @@ final class ClientSlots {
         int left = maxInAll() - taken;
         // Example with max 800: the reserve is 100. With 860 slots taken, 40 are left, and a connection that holds
         // fewer than 40 gets one. Once 25 or fewer are left, its address too must hold fewer than are left.
-        return taken < max
+        return (taken < max && !isOwner(client))
                 || (held(client) < left && (left > reserve / FOR_OTHER_ADDRESSES_PART || held(address(client)) < left));
     }
 

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +59,7 @@ public final class ProducerHistory {
         private final long keptMs;
         private final Map<String, WriterRequests> writers = new LinkedHashMap<>(2);
         private int requests;
-        /** The slots of each client. Null until the table has been full, which few tables ever are. */
+        /** The slots of each client. Null until slots have been scarce, which they are in few tables. */
         private @Nullable ClientSlots counted;
 
         /** @param keptMs time after which the requests of a writer are forgotten */
@@ -74,6 +75,12 @@ public final class ProducerHistory {
                 counted = slots;
             }
             return counted;
+        }
+
+        /** See {@link ClientSlots#hasOneFor}. Slots are counted only if the result depends on them. */
+        boolean hasSlotFor(String client, int underWay) {
+            int taken = writers.size() + underWay;
+            return taken < (ClientSlots.isOwner(client) ? max / 2 : max) || slots().hasOneFor(client, taken);
         }
 
         @Nullable
@@ -150,7 +157,7 @@ public final class ProducerHistory {
 
     /** Adds a stored request of a client. */
     void remember(StoredRequest request, String client) {
-        table(request.producer()).remember(request, client);
+        table(request.producer()).remember(request, ClientSlots.clientOf(request.producer(), client));
     }
 
     /** The remembered requests of a producer, or the one with an idempotency key; null if there are none. */
@@ -168,16 +175,23 @@ public final class ProducerHistory {
      */
     boolean hasPlaceForProducer(String client, int underWay, long nowMs) {
         int taken = producers.writers.size() + underWay;
+        if (ClientSlots.isOwner(client)) {
+            // A sender that has used up its share of a table with room must evict its own producers.
+            if (taken >= producers.max || !producers.hasSlotFor(client, underWay)) {
+                var unused = forgetSilent(nowMs - SILENT_MS, taken < producers.max ? client::equals : any -> true);
+            }
+            return producers.hasSlotFor(client, underWay);
+        }
         return taken < producers.max
-                || forgetSilent(nowMs - SILENT_MS)
-                || producers.slots().hasOneFor(client, taken);
+                || forgetSilent(nowMs - SILENT_MS, any -> true)
+                || producers.hasSlotFor(client, underWay);
     }
 
     /**
-     * Evicts some producers that have been silent since {@code ms}, from the client that holds most slots. False if
+     * Evicts some producers that have been silent since {@code ms}, from the client {@code among} some that holds most slots. False if
      * there are none.
      */
-    private boolean forgetSilent(long ms) {
+    private boolean forgetSilent(long ms, Predicate<String> among) {
         String most = null;
         List<Map.Entry<String, WriterRequests>> silent = new ArrayList<>();
         for (Map.Entry<String, WriterRequests> producer : producers.writers.entrySet()) {
@@ -185,8 +199,10 @@ public final class ProducerHistory {
             if (!of.isOlderThan(ms)) {
                 break;
             }
-            most = most == null || producers.slots().holdsMore(of.client, most) ? of.client : most;
-            silent.add(producer);
+            if (among.test(of.client)) {
+                most = most == null || producers.slots().holdsMore(of.client, most) ? of.client : most;
+                silent.add(producer);
+            }
         }
         String client = most;
         silent.stream()
@@ -205,8 +221,7 @@ public final class ProducerHistory {
      */
     boolean hasPlaceForKey(String client, int underWay, long nowMs) {
         keys.expire(nowMs);
-        int taken = keys.writers.size() + underWay;
-        return taken < keys.max || keys.slots().hasOneFor(client, taken);
+        return keys.hasSlotFor(client, underWay);
     }
 
     int keysMax() {

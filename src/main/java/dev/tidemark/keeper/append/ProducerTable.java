@@ -258,7 +258,8 @@ final class ProducerTable {
             return false;
         }
         boolean isKey = request(append).producer().isIdempotencyKey();
-        String client = request(append).client();
+        String client =
+                ClientSlots.clientOf(request(append).producer(), request(append).client());
         boolean hasPlace = isKey
                 ? history.hasPlaceForKey(client, keysUnderWay, nowMs)
                 : history.hasPlaceForProducer(client, newProducersUnderWay, nowMs);

@@ -64,7 +64,7 @@ public final class Refusals {
     // ---- by the rules for producers ----
 
     private static String who(Producer producer) {
-        return "producer '" + Problem.quote(producer.id()) + "'";
+        return "producer '" + Problem.quote(producer.sentId()) + "'";
     }
 
     static Problem fenced(Producer producer, long epoch) {
@@ -99,7 +99,7 @@ public final class Refusals {
 
     static Problem bodyChanged(Producer producer) {
         String what = producer.isIdempotencyKey()
-                ? "idempotency key '" + Problem.quote(producer.id()) + "'"
+                ? "idempotency key '" + Problem.quote(producer.sentId()) + "'"
                 : "seq " + producer.seq() + " of " + who(producer);
         return new Problem(
                         Kind.BODY_CHANGED,

@@ -204,4 +204,44 @@ class ProducerHistoryTest {
         assertEquals(25_000, ProducerHistory.ofStripe(4).keysMax());
         assertTrue(ProducerHistory.ofStripe(1_024).keysMax() >= 97);
     }
+
+    private static int takeAll(ProducerHistory history, String sender, boolean keys, long nowMs) {
+        int taken = 0;
+        while (true) {
+            Producer next =
+                    (keys ? Producer.idempotencyKey("k" + taken) : new Producer("p" + taken, 0, 0)).ownedBy(sender);
+            String connection = "1.1.1." + taken + "#" + taken;
+            String client = ClientSlots.clientOf(next, connection);
+            if (!(keys ? history.hasPlaceForKey(client, 0, nowMs) : history.hasPlaceForProducer(client, 0, nowMs))) {
+                return taken;
+            }
+            history.remember(request(next, nowMs), connection);
+            taken++;
+        }
+    }
+
+    @Test
+    void aSenderThatOnlyAppendsTakesHalfOfTheFreeSlotsFromAnyAddressAndAfterARestart() {
+        for (boolean keys : List.of(false, true)) {
+            ProducerHistory before = new ProducerHistory(800, 800);
+            assertEquals(450, takeAll(before, "jwt:eve", keys, NOW));
+            ProducerHistory after = new ProducerHistory(800, 800);
+            after.rememberAll(before.all());
+            assertEquals(0, takeAll(after, "jwt:eve", keys, NOW));
+            assertEquals(225, takeAll(after, "jwt:bob", keys, NOW));
+        }
+    }
+
+    @Test
+    void aSenderThatOnlyAppendsEvictsOnlyItsOwnProducersWhileThereIsRoom() {
+        ProducerHistory history = new ProducerHistory(800, 800);
+        history.remember(request("quiet", 0, 0, NOW), "2.2.2.2#1");
+        long later = NOW + ProducerHistory.SILENT_MS + 10;
+        assertEquals(450, takeAll(history, "jwt:eve", false, later));
+        assertNotNull(producer(history, "quiet", later));
+
+        String eve = ClientSlots.clientOf(new Producer("new", 0, 0).ownedBy("jwt:eve"), "");
+        assertTrue(history.hasPlaceForProducer(eve, 0, later + ProducerHistory.SILENT_MS + 10));
+        assertNotNull(producer(history, "quiet", later));
+    }
 }
