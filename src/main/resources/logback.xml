@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <turboFilter class="dev.tidemark.archive.queue.RemovedFileLogFilter"/>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>

@@ -10,9 +10,11 @@ import dev.tidemark.archive.format.RollFiles;
 import dev.tidemark.archive.queue.ExcerptReader.Found;
 import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
+import dev.tidemark.support.LogLines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import net.openhft.chronicle.core.io.BackgroundResourceReleaser;
@@ -82,5 +84,24 @@ class RemovalLockIT {
                     return lease.reader().read(middle, 0);
                 }));
         assertEquals(ArchiveException.Kind.CLOSED, refused.kind());
+    }
+
+    @Test
+    void readerOfFilesThatAreDeletedLogsNoError() throws IOException {
+        OpenQueue queue = OpenQueue.open(folder, middle + 1, 1 << 20);
+        try (LogLines log = new LogLines()) {
+            RollFileReader reader = queue.borrow();
+            assertEquals(Found.EXCERPT, reader.readAny(middle - 1, 0));
+            folder.delete(middle - 1);
+            folder.delete(middle);
+            for (int number = 1; number < 4; number++) {
+                reader.readAny(middle - 1, number);
+            }
+            assertEquals(Found.EXCERPT, reader.readAny(middle + 1, 0));
+            reader.close();
+            assertEquals(List.of(), log.with("deleted"));
+        } finally {
+            queue.release();
+        }
     }
 }
