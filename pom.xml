@@ -23,14 +23,14 @@
     <jackson.version>2.21.10</jackson.version>
     <awssdk.version>2.59.7</awssdk.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
-    <zstd-jni.version>1.5.7-28</zstd-jni.version>
+    <zstd-jni.version>1.6.0-1</zstd-jni.version>
     <aircompressor.version>2.0.3</aircompressor.version>
     <embedded-redis.version>0.9.1</embedded-redis.version>
     <oldest-redis.version>1.4.3</oldest-redis.version>
     <picocli.version>4.7.7</picocli.version>
     <logback.version>1.6.10</logback.version>
     <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.17.3</micrometer.version>
     <axe-core.version>4.6.3</axe-core.version>
     <lit-html.version>3.3.2</lit-html.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -318,7 +318,7 @@
     <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
-      <version>2.5</version>
+      <version>2.7</version>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
