@@ -62,8 +62,14 @@ export interface Problem {
   cause?: unknown;
 }
 
-/** A function's token is kept until the server answers 401. Then the function is called again, and has 10 seconds. */
+/** A function's token is kept until the server refuses it, or until {@link renewToken}. The function has 10 seconds. */
 export type Token = string | (() => string | Promise<string>);
+
+/**
+ * Drops the token that this function has returned, and moves its followers and workers to the next one. Call it at each sign-in and sign-out, and
+ * when the user's rights have changed. Appends that were called before keep the earlier token.
+ */
+export function renewToken(token: () => string | Promise<string>): void;
 
 /** In all options, null counts as absent. */
 export interface ServerOptions {
@@ -200,6 +206,8 @@ export interface AppendOptions extends ServerOptions {
   ifMatch?: string | null;
   /** Appends only if the stream has no events. Otherwise rejects with status 412. */
   ifEmpty?: boolean;
+  /** 1 to 255 printable ASCII characters. For 15 minutes, the same call with this key stores nothing, also in another process. Other events get 409. */
+  idempotencyKey?: string | null;
   /** Rejects with `generation_changed` if the stream has expired or was deleted since this program's last append. By default, a warning. */
   sameStream?: boolean;
   /** Rejects with `queue_full` if the unanswered appends to all streams would hold more. 512 MiB by default; a call counts its length and 512. */
@@ -308,6 +316,8 @@ export interface GroupSettings {
   order_key?: string;
   /** With `order_key`: so many events may wait outside `max_pending`. */
   max_waiting?: number;
+  /** True while the group delivers nothing. */
+  paused?: boolean;
   /** The path of each event's due time, such as `@.send_at`. Fixed at creation. */
   due_at?: string;
   /** Each event is due this long after its own time, such as `30m`. */
@@ -317,7 +327,7 @@ export interface GroupSettings {
 }
 
 /** `after` is the start of a new group: `earliest` by default, `latest`, a cursor or an id. */
-export type GroupChanges = Partial<GroupSettings> & { after?: string };
+export type GroupChanges = Partial<Omit<GroupSettings, 'max_waiting'>> & { after?: string; max_waiting?: number | 'none' };
 
 export interface GroupInfo {
   stream: string;
@@ -336,6 +346,8 @@ export interface GroupInfo {
   acknowledged: number;
   pending: number;
   dead: number;
+  /** All events that the position has passed. */
+  passed?: number;
   filtered: number;
   missed: number;
   consumers: { name: string; pending: number; idle_ms: number }[];

@@ -2,5 +2,10 @@
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
-const page = readFileSync(new URL('index.html', import.meta.url));
-createServer((_, response) => response.end(page)).listen(8000, '127.0.0.1', () => console.log('ready'));
+/** @type {Record<string, string>} */
+const styles = { '/dashboard.css': 'dashboard.css', '/colours.css': '../colours.css' };
+
+createServer(({ url = '/' }, response) => {
+  response.setHeader('Content-Type', styles[url] ? 'text/css' : 'text/html');
+  response.end(readFileSync(new URL(styles[url] ?? 'index.html', import.meta.url)));
+}).listen(8000, '127.0.0.1', () => console.log('ready'));

@@ -1158,3 +1158,38 @@ export async function callsWithAnyHeadersShareRequests({ append, appendAll, appe
   const large = () => append(stream, 1, { ...direct, eventHeaders: { a: 'x'.repeat(4000) }, maxQueuedBytes: 6000 });
   same(kindOf((await Promise.all([large(), failureOf(large())]))[1]), 'queue_full');
 }
+
+// ---- keys, and changes of user
+
+export async function anIdempotencyKeyGoesAloneAndHoldsForARepeatedCall({ append, tail }, stream, { direct, lossy }) {
+  const calls = () => Promise.all(numbers(6).map(n => append(stream, n, { ...lossy, idempotencyKey: n % 3 ? `key ${n}` : null })));
+  const [first, again] = [await calls(), await calls()];
+  same([again[1].first, again[1].duplicate], [first[1].first, true]);
+  same(kindOf(await failureOf(append(stream, 'other', { ...direct, idempotencyKey: 'key 1' }))), 'body_changed');
+  for (const idempotencyKey of ['', ' ', 'é', 7]) same((await failureOf(append(stream, 1, { ...direct, idempotencyKey }))).stored, 'no');
+  same((await tail(stream, 20, direct)).events.map(event => event.data), [...numbers(6), 0, 3]);
+}
+
+export async function appendsKeepTheTokenOfTheUserWhoCalledThem({ append, renewToken }, stream, { direct }) {
+  const sent = [];
+  const noting = (fetch, address, request) => sent.push(`${request.headers.Authorization} ${request.body}`) && fetch(address, request);
+  let user = 'ada';
+  const options = { ...direct, token: () => user, useFetch: true };
+  await replacing(globalThis, 'fetch', noting, async () => {
+    const earlier = numbers(3).map(n => append(stream, n, options));
+    user = 'bob';
+    renewToken(options.token);
+    await Promise.all([...earlier, append(stream, 3, options)]);
+  });
+  same(sent, ['Bearer ada 0', 'Bearer ada 1\n2', 'Bearer bob 3']);
+}
+
+export async function aNameThatSpellsARouteIsRepeatedInAHeader({ deleteStream, settings, tail }, stream, { direct }) {
+  const named = [];
+  const noting = (_, __, { headers }) => named.push(headers['Tidemark-Stream'] ?? '') && Promise.resolve(new Response('', { status: 400 }));
+  const options = { ...direct, useFetch: true };
+  await replacing(globalThis, 'fetch', noting, async () => {
+    for (const call of [() => deleteStream('a/groups', options), () => settings('a/events', options), () => tail('a/7', 1, options)]) await failureOf(call());
+  });
+  same(named, ['a%2Fgroups', 'a%2Fevents', globalThis.location ? '' : 'a%2F7']);
+}

@@ -22,7 +22,9 @@ if (speedup > 1) {
   if (!useFetch) delete globalThis.WebSocket;
 }
 const answerMs = TIMES.answer;
-const print = line => console.log(JSON.stringify(line));
+let showsBytes = false;
+const withBytes = line => (showsBytes && line.id ? { id: line.id, bytes: Buffer.from(client.bytesOf(line)).toString('base64') } : line);
+const print = line => console.log(JSON.stringify(withBytes(line)));
 const onGap = () => print({ gap: true });
 
 async function waitAt(gate) {
@@ -76,17 +78,22 @@ const commands = {
     for await (const event of client.read(stream, { ...server, after, onGap })) print(event);
   },
 
-  follow: ({ stream, after, gate, brief }, server) => new Promise((resolve, reject) => {
-    const onState = (state, problem) => state === 'ended' && reject(problem);
-    client.follow(stream, event => {
-      print(brief ? { id: event.id } : event);
-      return waitAt(gate);
-    }, { ...server, after, awaitHandler: true, onGap, onState, onFinish: () => resolve() });
-  }),
+  follow({ stream, after, gate, brief, wait, transport, shared, others = 0 }, server) {
+    const crowd = Array.from({ length: others }, () => client.follow(`${stream}-absent-${Math.random()}`, () => {}, { ...server, wait: true, onState() {} }));
+    const follow = shared ? client.followMany({ ...server, transport }).add : client.follow;
+    return new Promise((resolve, reject) => {
+      const onState = (state, problem) => state === 'ended' && reject(problem);
+      follow(stream, event => {
+        print(brief ? { id: event.id } : event);
+        return waitAt(gate);
+      }, { ...!shared && { ...server, transport }, after, wait, awaitHandler: true, onGap, onState, onFinish: () => resolve() });
+    }).finally(() => crowd.forEach(other => other.close()));
+  },
 
   async tails({ prefix, cursors }, server) {
     const tails = [];
     for await (const { stream, events, complete, problem, unread } of client.tails({ prefix, cursors }, 1, server)) {
+      if (showsBytes) events.forEach(print);
       tails.push([stream, events.map(event => JSON.parse(event.raw)), complete, problem?.status ?? unread ?? 0]);
     }
     return { tails };
@@ -111,8 +118,9 @@ const commands = {
     streams.forEach(add);
   }),
 
-  consume({ stream, group, max, gate, stop }, server) {
-    const worker = client.consume(stream, group, event => {
+  consume({ stream, group, max, gate, stop, notify }, server) {
+    const worker = client.consume(stream, group, async event => {
+      if (notify) await client.append(notify, event.data, { ...server, idempotencyKey: `${stream} ${event.id}` });
       print(event);
       if (stop) worker.close();
       return waitAt(gate);
@@ -129,10 +137,18 @@ const commands = {
   delete: ({ stream }, server) => client.deleteStream(stream, server),
 };
 
+async function writeLater({ write_gate: gate, write_to: stream, renew }, server) {
+  await waitAt(gate);
+  if (renew) client.renewToken(server.token);
+  print({ written: await client.append(stream, 0, server).then(() => 201, failure => failure.status) });
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);
   TIMES.answer = command.one_try ? 180_000 : answerMs;
-  const server = { url: command.url, useFetch, token: () => readFile(command.token_file, 'utf8') };
+  const server = { url: command.url, useFetch, token: () => readFile(command.token_file, 'utf8').finally(() => command.shows_calls && print({ asked: true })) };
+  showsBytes = command.bytes;
+  if (command.write_gate) writeLater(command, server);
   try {
     if (command.warm_gate) {
       await Promise.all(Array.from({ length: 8 }, () => client.tail('warm', 1, server)));

@@ -1,6 +1,7 @@
 """One call that appends, from its arguments to its outcome."""
 
 import functools
+import re
 import time
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
@@ -18,6 +19,7 @@ class WriteOptions(TypedDict, total=False):
     fail_if_replaced: bool | None
     expire_after: str | timedelta | None
     finish_after_idle: str | timedelta | None
+    idempotency_key: str | None
 
 
 class AppendOptions(WriteOptions, total=False):
@@ -44,6 +46,7 @@ class Terms(NamedTuple):
     strict: bool = False
     finishes: bool = False
     alone: bool = False
+    key: str | None = None
 
 
 _PLAIN = Terms()
@@ -108,6 +111,8 @@ def _terms_of(options: AppendOptions) -> Terms:
         conditions.append(("If-None-Match", "*"))
     lifetimes = {name: options.get(name) for name in ("expire_after", "finish_after_idle")}
     query, finishes = target_of("", {"finish": finish, **lifetimes}), finish is not None
-    return Terms(
-        query, tuple(conditions), bool(options.get("fail_if_replaced")), finishes, finishes or bool(conditions)
-    )
+    key = options.get("idempotency_key")
+    if key is not None and not (isinstance(key, str) and re.fullmatch(r"[ -~]{1,255}", key) and key.strip()):
+        raise ValueError(f"idempotency_key must be a str of 1 to 255 printable ASCII characters, not {key!r}")
+    alone = finishes or bool(conditions) or key is not None
+    return Terms(query, tuple(conditions), bool(options.get("fail_if_replaced")), finishes, alone, key and key.strip())

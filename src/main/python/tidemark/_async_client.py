@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
-from ._endpoint import Endpoint, Token
+from ._endpoint import Endpoint
 from ._followers import AsyncFollowers
 from ._iterators import Resumable
 from ._loops import Loops
 from ._many import Events, ManyOptions, Parts
 from ._reader import FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._tails import Tails, TailsOptions
+from ._tokens import Token
 from ._values import Appended, Event, Stream, StreamTail, Tail
 from ._wire import check_options
 from ._worker import ConsumeOptions
@@ -136,6 +137,10 @@ class AsyncClient:
     async def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""
         return await self._loops.current().delete(stream)
+
+    async def renew_token(self) -> None:
+        """Waits for earlier appends, drops the function's token, and moves followers and workers to the next one."""
+        await self._loops.current().renew_token()
 
     async def aclose(self) -> None:
         """Stops the workers, waits for the appends under way, and closes the connections."""

@@ -119,7 +119,7 @@ class Batch:
             raise StreamReplaced(self._replacement())
         if self.failure and self._backoff.has_overslept():
             raise self.failure
-        key = self._identity.key
+        key = first.terms.key or self._identity.key
         headers = {"Idempotency-Key": key} if key else self._producer.headers(self._identity.epoch)
         headers["Content-Type"] = self.media_type
         headers.update(first.terms.conditions)
@@ -196,7 +196,10 @@ class Batch:
 
     def _stored(self, response: Json) -> Outcomes:
         lane, cursor = self.lane, response["cursor"]
-        outcomes = self._shares(Appended(response["count"], response["first"], response["last"], cursor), response)
+        whole = Appended(
+            response["count"], response["first"], response["last"], cursor, response.get("duplicate", False)
+        )
+        outcomes = self._shares(whole, response)
         replaced = bool(lane.cursor) and generation_of(lane.cursor) != generation_of(cursor)
         lane.cursor, lane.stored_s, lane.replaced = cursor, time.monotonic(), replaced and self.calls[0].terms.strict
         lane.identity, self._displaced = None, []

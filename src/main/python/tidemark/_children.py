@@ -1,10 +1,13 @@
-"""The end of a child of `multiprocessing`, which may skip `atexit`."""
+"""The ends of a process that skip `atexit`: that of a child of `multiprocessing`, and `os._exit`."""
 
+import functools
 import multiprocessing
+import os
 import threading
 from collections.abc import Callable
 from contextlib import suppress
 from multiprocessing import util
+from typing import NoReturn
 
 # Above that of queues, which a log handler may need.
 _PRIORITY = 100
@@ -20,6 +23,24 @@ def at_end_of_children(step: Callable[[], None]) -> None:
     util.register_after_fork(step, register)
     if multiprocessing.parent_process():
         register(step)
+
+
+@functools.cache
+def before_os_exit(step: Callable[[], None], limit_s: float) -> None:
+    """Wraps `os._exit`, with which job queues such as RQ end each job's process. Nothing else runs at that call."""
+    plain_exit = os._exit
+
+    @functools.wraps(plain_exit)
+    def exit_after_step(status: int) -> NoReturn:
+        try:
+            # The caller may hold a lock that the step needs.
+            thread = threading.Thread(target=step, name="tidemark-exit", daemon=True)
+            thread.start()
+            thread.join(limit_s)
+        finally:
+            plain_exit(status)
+
+    os._exit = exit_after_step
 
 
 def _after_threads(step: Callable[[], None]) -> None:

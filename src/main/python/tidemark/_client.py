@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import _reader
 from ._append import Append, AppendOptions, WriteOptions
-from ._endpoint import Endpoint, Token
+from ._endpoint import Endpoint
 from ._followers import Followers
 from ._many import Events, ManyOptions, Parts
 from ._process import ProcessSession
@@ -20,6 +20,7 @@ from ._reader import Batch, FollowOptions, OnFinish, OnGap, ReadOptions, deliver
 from ._runtime import Stop
 from ._tails import Tails, TailsOptions
 from ._threads import iterate, run
+from ._tokens import Token
 from ._values import Appended, Event, Stream, StreamTail, Tail
 from ._worker import ConsumeOptions
 from ._writer import WAITING_BYTES_MAX
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
 class Client:
     """A client that threads and processes may share. It runs no event loop.
 
-    Without `url`, it uses TIDEMARK_URL and TIDEMARK_TOKEN. A function as `token` is called again after a 401.
+    Without `url`, it uses TIDEMARK_URL and TIDEMARK_TOKEN. A function as `token` is called again after a refusal.
     Calls are retried for `retry_for` seconds; `follow` and `consume` retry for ever.
     `timeout` limits the seconds of a whole call, and `buffer_bytes` the events of `send` that wait.
     """
@@ -148,6 +149,10 @@ class Client:
     def delete(self, stream: str) -> bool:
         """Deletes a stream with its groups. Returns False if the last try found none."""
         return self._session.run(lambda session: session.delete(stream))
+
+    def renew_token(self) -> None:
+        """Waits for earlier appends, drops the function's token, and moves followers and workers to the next one."""
+        self._session.run(lambda session: session.renew_token())
 
     def close(self) -> None:
         """Stops the workers, waits for all appends, and closes the connections. Raises as `flush` does."""

@@ -11,10 +11,11 @@ from functools import partial
 from typing import TypeVar
 
 from ._cookies import Cookies
-from ._endpoint import Endpoint, checked_token
+from ._endpoint import Endpoint
 from ._errors import TidemarkError, Unavailable, closed_error, error_of
 from ._network import TIMES, is_outage, is_outlasted, route_of
 from ._runtime import POLL_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
+from ._tokens import Renewed, Tokens, is_usual, no_token, returned_token
 from ._wire import NDJSON, Json, MessageParser, json_of, parse, parse_page, target_of
 
 T = TypeVar("T")
@@ -42,6 +43,7 @@ class Backoff:
         # The wall clock also counts a machine's sleep, during which the server may forget a request.
         self._deadline = time.time() + self._limit_s
         self._pause_s = PAUSE_S_MIN
+        self._refusals = 0
 
     def extend(self, seconds: float) -> None:
         """Does nothing if the user has chosen a shorter time than the default."""
@@ -51,6 +53,11 @@ class Backoff:
     def next_pause_s(self, error: TidemarkError) -> float | None:
         """None if there is no further try."""
         left_s = self._deadline - time.time()
+        if isinstance(error, Renewed):
+            return 0
+        if error.status == 401 and not error.retryable and left_s == math.inf:
+            self._refusals += 1
+            return self._connection.endpoint.tokens.pause_after(error, self._refusals)
         if not (error.retryable or (left_s == math.inf and error.kind and is_outlasted(error.status))) or left_s <= 0:
             return None
         if self._pause_s == 2 * PAUSE_S_MIN:
@@ -71,6 +78,29 @@ class Backoff:
                 if not self.has_overslept():
                     return
         raise error
+
+
+class UntilRenewal(Watch):
+    """Also ends a wait with `Renewed`, at `renew_token`."""
+
+    def __init__(self, watch: Watch, tokens: Tokens) -> None:
+        self._watch = watch
+        self._tokens = tokens
+        self._renewals = tokens.renewals
+
+    def left_s(self) -> float:
+        return self._watch.left_s()
+
+    def is_idle(self) -> bool:
+        return not self._tokens.function and self._watch.is_idle()
+
+    def check(self) -> None:
+        self._watch.check()
+        self.check_renewal()
+
+    def check_renewal(self) -> None:
+        if self._tokens.renewals != self._renewals:
+            raise Renewed("the token was renewed")
 
 
 class Connection:
@@ -149,18 +179,36 @@ class Connection:
 
     async def open(self, request: Request) -> Response:
         """Returns a successful response, which the caller closes."""
-        token = self.endpoint.token or await self._token_after(None, request.watch)
+        tokens = self.endpoint.tokens
+        token = tokens.kept or await self._token_after(None, request.watch)
+        try:
+            return await self._open_with(request, token)
+        except TidemarkError as refusal:
+            if refusal.status == 401 and tokens.function:
+                token = await self._token_after(token, request.watch)
+            elif refusal.kind != "forbidden" or not (token := await self.other_token(token, request.watch)):
+                raise
+        try:
+            return await self._open_with(request, token)
+        except TidemarkError as refusal:
+            if refusal.status == 401 and token and not is_usual(token):
+                raise no_token() from None
+            raise
+
+    async def _open_with(self, request: Request, token: str | None) -> Response:
         response = await self._send(request, token)
-        if response.status == 401 and self.endpoint.renew:
-            await response.close()
-            response = await self._send(request, await self._token_after(token, request.watch))
         route = route_of(request.target)
         if 200 <= response.status < 300 and not self._is_stand_in(route, response.header("Content-Type")):
+            self.endpoint.tokens.has_worked = True
             return response
         try:
-            raise await self.io(self._refusal(route, response))
+            refusal = await self.io(self._refusal(route, response))
         finally:
             await response.close()
+        self.endpoint.tokens.has_worked |= bool(refusal.kind) and refusal.status != 401
+        if refusal.status == 404 and not refusal.kind and "%2F" in request.target.partition("?")[0]:
+            refusal.args = (f"{refusal}; a proxy must accept %2F, which stands for a name's '/'",)
+        raise refusal
 
     def _is_stand_in(self, route: str, media_type: str) -> bool:
         """Notes that Tidemark has responded. True if a page has come in its place, such as a network's sign-in page."""
@@ -186,6 +234,8 @@ class Connection:
         self.check_open()
         if token:
             request.headers["Authorization"] = f"Bearer {token}"
+        if name := re.match(r"/v1/streams/([^/?]*%2F[^/?]*)", request.target):
+            request.headers["Tidemark-Stream"] = name[1]  # Lets the server notice a proxy that has decoded the slash.
         request.headers |= self.endpoint.headers
         self._cookies.show(request)
         response = await self.io(self.transport.open(request))
@@ -194,27 +244,41 @@ class Connection:
 
     async def _token_after(self, refused: str | None, watch: Watch) -> str | None:
         """Renews the token, unless another request has done so meanwhile."""
-        endpoint = self.endpoint
-        if not endpoint.renew:
+        endpoint, tokens = self.endpoint, self.endpoint.tokens
+        if not (function := tokens.function):
             return None
         if renewing.get() is endpoint:
             raise TidemarkError("the token function has called its own client; a log handler can use send instead")
 
         async def renew() -> str | None:
-            if endpoint.renew and endpoint.token == refused:
-                before = renewing.set(endpoint)
+            while tokens.kept in (refused, None):
+                before, renewals = renewing.set(endpoint), tokens.renewals
                 try:
-                    token = await self.runtime.token_from(endpoint.renew, watch)
-                except Stopped:
+                    result = await self.runtime.token_from(function, watch)
+                except (Stopped, Renewed):
                     raise
                 except Exception as cause:
                     raise Unavailable(f"the token function failed: {cause!r}") from cause
                 finally:
                     renewing.reset(before)
-                endpoint.token = checked_token(token)
-            return endpoint.token
+                # After renew_token, this result may be the earlier user's.
+                if tokens.renewals == renewals:
+                    tokens.kept = token = returned_token(result)
+                    return token
+            return tokens.kept
 
         return await self._renewal.run(renew)
+
+    async def other_token(self, lacking: str | None, watch: Watch) -> str | None:
+        """Looks for a token with more rights than a valid one. None if there is no other now."""
+        tokens = self.endpoint.tokens
+        if not tokens.function or (tokens.kept == lacking and not tokens.may_recheck()):
+            return None
+        try:
+            token = await self._token_after(lacking, watch)
+        except TidemarkError:
+            return None
+        return None if token == lacking else token
 
     async def _refusal(self, route: str, response: Response) -> TidemarkError:
         if response.status < 300:
@@ -248,7 +312,8 @@ class Messages:
     ) -> None:
         self._connection = connection
         self._accept = accept
-        self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, watch, TIMES.silence)
+        self._watch = UntilRenewal(watch, connection.endpoint.tokens)
+        self._request = Request("GET", target_of(path, params), {"Accept": accept}, None, self._watch, TIMES.silence)
         self._is_shared = streams is not None
         if streams:
             self._request.method, self._request.body = "POST", json_of(streams)
@@ -273,12 +338,14 @@ class Messages:
 
     async def _receive(self) -> list[Json]:
         self._connection.check_open()
+        self._watch.check_renewal()
         if self._problem:
             error = error_of(self._problem)
-            error.retryable |= error.status == 401 and self._connection.endpoint.renew is not None
+            error.retryable |= error.status == 401 and self._connection.endpoint.tokens.function is not None
             raise error
         if not (chunk := await self._connection.io(self._response.chunk())):
             raise Unavailable("the response was cut off")
+        self._watch.check_renewal()
         messages = self._parser.feed(chunk)
         errors = (message for message in messages if message.get("type") == "error")
         self._problem = next((error for error in errors if not (self._is_shared and "stream" in error)), None)

@@ -6,12 +6,11 @@ import os
 import re
 import ssl
 import urllib.request
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from ._errors import AccessDenied
+from ._tokens import Token, Tokens
 
 if TYPE_CHECKING:
     import httpx as httpx
@@ -23,8 +22,6 @@ else:
             import httpx2 as httpx
         except ImportError:
             raise ModuleNotFoundError("tidemark needs the package httpx, or httpx2", name="httpx") from None
-
-Token = str | Callable[[], str | Awaitable[str]] | None
 
 
 class Endpoint:
@@ -51,8 +48,7 @@ class Endpoint:
         self.retry_for = retry_for
         self.timeout = timeout
         self.share_requests = share_requests
-        self.renew = token if callable(token) else None
-        self.token = checked_token(token) if token and not callable(token) else None
+        self.tokens = Tokens(token)
         self._verify = verify
         self.known_routes: set[str] = set()
         """Tidemark has responded on these. Another program's response there is an outage, and not a wrong URL."""
@@ -99,9 +95,3 @@ class Endpoint:
             return ipaddress.ip_address(self.host) in ipaddress.ip_network(entry, strict=False)
         name = re.sub(f"^({self.scheme}|all)://|(:{self.port})?/?$", "", entry).strip("[]").lstrip("*")
         return name in ("", self.host) or self.host.endswith("." + name.lstrip("."))
-
-
-def checked_token(token: object) -> str:
-    if not isinstance(token, str) or not re.fullmatch(r"[ -~]+", token.strip()):
-        raise AccessDenied("a token must be a str of printable ASCII")
-    return token.strip()

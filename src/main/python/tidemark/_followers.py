@@ -54,13 +54,15 @@ class _Member:
         self.due_s = 0.0
         """The time at which this stream needs a new connection."""
         self.listens = False
+        self.wants_other_token = False
+        self._has_tried_other_token = False
         wait = options.get("wait")
         self._deadline = time.monotonic() + (60 if wait is None else math.inf if wait is True else wait)
         self._tail = options.get("tail")
         self._backoff: Backoff | None = None
 
     def request(self) -> Json:
-        self.listens, self.due_s = True, math.inf
+        self.listens, self.due_s, self.wants_other_token = True, math.inf, False
         start: Json = {"tail": self._tail} if self.place.after is None else {"after": self.place.after}
         fixed = {"stream": self.name, "filter": self.options.get("filter"), "view": self.options.get("view")}
         return written(fixed | start | {"wait": time.monotonic() < self._deadline})
@@ -85,6 +87,11 @@ class _Member:
 
     def _fail(self, error: TidemarkError, connection: Connection) -> list[Item]:
         error.retryable |= error.status == 401  # The next connection decides about the token.
+        # A stream that the token may not read gets 404 instead of a wait.
+        waits = not self.place.greeted and time.monotonic() < self._deadline
+        lacks_right = error.status == 403 or (error.status == 404 and waits)
+        if lacks_right and connection.endpoint.tokens.function and not self._has_tried_other_token:
+            error.retryable = self.wants_other_token = self._has_tried_other_token = True
         self._backoff = self._backoff or Backoff(connection, math.inf)
         pause_s = self._backoff.next_pause_s(error)
         self.listens = False
@@ -144,6 +151,8 @@ class _Followers:
         while not self._closed:
             try:
                 await connection.sleep(self._opened_s + RECONNECT_S - time.monotonic(), until_closed)
+                if any(member.wants_other_token for member in self._open_members().values()):
+                    await connection.other_token(connection.endpoint.tokens.kept, until_closed)
                 if not (body := self._next_request()):
                     await connection.sleep(POLL_S, until_closed)
                     continue

@@ -10,7 +10,7 @@ from concurrent.futures import Future
 from typing import TypeVar
 
 from ._append import Append
-from ._children import at_end_of_children
+from ._children import at_end_of_children, before_os_exit
 from ._connection import renewing
 from ._endpoint import Endpoint
 from ._errors import Unavailable
@@ -97,6 +97,7 @@ class ProcessSession(Session):
         return appended
 
     def send(self, call: Append) -> Future[Appended]:
+        before_os_exit(_end_all, EXIT_S + 1)
         if renewing.get():
             return self._send(call)  # A token function runs outside the writer's lock.
         return self.enter(lambda session: session._send(call))

@@ -11,6 +11,7 @@ from ._callbacks import ran
 from ._connection import Backoff, Connection, Messages
 from ._errors import GapError, NotFound, TidemarkError, Unavailable, is_absent_stream
 from ._runtime import Stop, Stopped, Watch, log
+from ._tokens import recheck_s
 from ._values import Event, Finish, Gap, Stream, Tail
 from ._wire import NDJSON, Json, event_of, gap_of, path_of
 
@@ -169,11 +170,13 @@ async def follow(
     stop: Stop | None = None,
 ) -> AsyncGenerator[Batch, None]:
     wait_s = 60 if wait is None else math.inf if wait is True else wait
-    deadline = time.monotonic() + wait_s
+    began_s = time.monotonic()
+    deadline = began_s + wait_s
     place = _Place(after)
     backoff = Backoff(connection, math.inf)
     absent: NotFound | None = None
     tail_asked = tail
+    recheck_at_s = began_s
     path = path_of(stream, "events")
     stopped = stop.is_set if stop else None
     while not place.ended and not (stopped and stopped()):
@@ -204,6 +207,9 @@ async def follow(
             if absent:
                 with suppress(Stopped):  # The server doesn't wait for a reader with a cursor.
                     await connection.sleep(min(LOOK_S, left_s), Watch(None, stopped))
+                    if time.monotonic() >= recheck_at_s:
+                        recheck_at_s = time.monotonic() + recheck_s(time.monotonic() - began_s)
+                        await connection.other_token(connection.endpoint.tokens.kept, Watch(None, stopped))
             absent = error
             if place.after in (None, "latest"):
                 place.after = "earliest"  # All that the stream will have is newer than this call.

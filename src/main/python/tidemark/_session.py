@@ -69,6 +69,12 @@ class Session:
         self.writer.forget(stream)
         return existed
 
+    async def renew_token(self) -> None:
+        earlier = self.many.calls.copy()
+        await self.drain()
+        await self.until(lambda: earlier.isdisjoint(self.many.calls.copy()))
+        self.connection.endpoint.tokens.renew()
+
     async def wind_down(self) -> None:
         """Stops the workers, and waits for all appends."""
         await self.workers.stop()

@@ -9,15 +9,28 @@ if TYPE_CHECKING:
 
 
 class Headers(dict[str, str]):
-    """Read-only. Unlike a `MappingProxyType`, it lets an event pass `pickle`, `asdict` and `json`."""
+    """Read-only, and lookups ignore case. Unlike a `MappingProxyType`, it passes `pickle`, `asdict` and `json`."""
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:
         raise TypeError("an event's headers are read-only; copy them with dict()")
 
     __setitem__ = __delitem__ = __ior__ = clear = pop = popitem = setdefault = update = _refuse
 
+    def __getitem__(self, name: str) -> str:
+        return super().__getitem__(_lower(name))
+
+    def __contains__(self, name: object) -> bool:
+        return super().__contains__(_lower(name))
+
+    def get(self, name: str, default: Any = None, /) -> Any:
+        return super().get(_lower(name), default)
+
     def __reduce__(self) -> tuple[type, tuple[dict[str, str]]]:
         return Headers, (dict(self),)
+
+
+def _lower(name: Any) -> Any:
+    return name.lower() if isinstance(name, str) else name
 
 
 _NO_HEADERS = Headers()
@@ -46,7 +59,7 @@ class Event:
     erased: bool = field(default=False, repr=False)
     """True for the blank of an erased event."""
     headers: Mapping[str, str] = field(default_factory=lambda: _NO_HEADERS, compare=False, repr=False)
-    """Read-only, with names in lower case."""
+    """Read-only, with names in lower case. Lookups ignore case."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +87,8 @@ class Appended:
     first: str
     last: str
     cursor: str
+    duplicate: bool = field(default=False, compare=False, repr=False)
+    """For a call with `idempotency_key`: True if an earlier call or try had stored the events."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from functools import partial
 from typing import TypedDict, TypeVar
 
 from ._callbacks import NotRun, check_handler
-from ._connection import Connection
+from ._connection import Connection, UntilRenewal
 from ._errors import NotFound, Postponement, Rejection, TidemarkError, closed_error, is_absent_stream
 from ._reader import LOOK_S, OnGap
 from ._runtime import POLL_S, Stop, Stopped, Watch, log
@@ -234,12 +234,22 @@ class Worker:
             await self._leave(forget=False)  # The lost response may have had events, which must come first.
         self._take_unanswered = True
         # A take with acknowledgements doesn't wait, so that they are confirmed at once.
-        fields = {"ack": list(self._done)} if self._done else {"wait": TAKE_WAIT}
-        body = written({"consumer": self._consumer, "max": self._max, **fields})
-        taken = await self._connection.once("POST", f"{self._path}/take", self._watch, body)
+        fields: Json = {"ack": list(self._done)} if self._done else {"wait": TAKE_WAIT}
+        try:
+            taken = await self._ask_for_events(fields)
+        except TidemarkError as error:
+            if error.status != 401 or self._done:
+                raise
+            # Even a new token may expire during the wait. A take that doesn't wait shows whether the tokens are wrong.
+            taken = await self._ask_for_events({})
         self._take_unanswered = False
         self._done.clear()
         return taken
+
+    async def _ask_for_events(self, fields: Json) -> Json:
+        body = written({"consumer": self._consumer, "max": self._max, **fields})
+        watch = UntilRenewal(self._watch, self._connection.endpoint.tokens) if "wait" in fields else self._watch
+        return await self._connection.once("POST", f"{self._path}/take", watch, body)
 
     async def _handle(self, event: Event, ordered: bool) -> None:
         overdue = False

@@ -27,7 +27,7 @@ from ._batches import (
     shared_request,
 )
 from ._connection import REQUESTS_MAX, Connection, renewing
-from ._errors import TidemarkError, Unavailable, is_timeout
+from ._errors import AccessDenied, TidemarkError, Unavailable, is_timeout
 from ._network import BatchSize
 from ._runtime import Watch, log
 from ._wire import Json
@@ -305,7 +305,8 @@ class Writer:
             fields, response = await self._connection.exchange(request)
             self._size.carried(size, time.monotonic() - began_s)
             parts: list[Json | Exception] = parts_in(fields, len(batches)) if shared else [fields]
-            announced = response.header("Tidemark-Parts") == "1"
+            if "Idempotency-Key" not in request.headers:
+                announced = response.header("Tidemark-Parts") == "1"
         except asyncio.CancelledError:
             with self._lock:
                 for batch in route.under_way.pop(batches[0].lane) if route in (self._own, self._shared) else ():
@@ -328,11 +329,16 @@ class Writer:
             if announced is not None:
                 self._announce(announced)
             for batch, part in zip(batches, parts, strict=True):
-                outcomes += batch.note(part, is_final=not (shared and (failed or isinstance(part, Unavailable))))
+                outcomes += batch.note(part, is_final=not (shared and (failed or self._may_pass(part))))
                 self._sent.discard(batch.lane)
                 self._place(batch.lane)
             self._wake(but=route if goes_on else None)
             self._complete(outcomes)
+
+    def _may_pass(self, part: Json | Exception) -> bool:
+        """True if a part may succeed on its stream's own route, perhaps with the next token."""
+        renews = self._connection.endpoint.tokens.function
+        return isinstance(part, Unavailable) or (isinstance(part, AccessDenied) and bool(renews))
 
     def _shrink_after(self, error: Exception, size: int) -> None:
         if not size or not isinstance(error, TidemarkError):

@@ -18,4 +18,5 @@ export { appendMany } from './client/many.js';
 export { bytesOf } from './client/messages.js';
 export { read, tail } from './client/read.js';
 export { configure, deleteStream, listStreams, settings } from './client/streams.js';
+export { renewToken } from './client/tokens.js';
 export { consume } from './client/workers.js';

@@ -15,6 +15,8 @@ from pathlib import Path
 
 import tidemark
 
+writers = []
+
 
 def say(**line):
     # Standard error shares the pipe, so another thread's warning must not land inside a long line.
@@ -22,7 +24,10 @@ def say(**line):
         print(json.dumps(line), flush=True)
 
 
-def show(event, brief=False):
+def show(event, command):
+    if command.get("bytes"):
+        return say(id=event.id, bytes=base64.b64encode(event.raw.encode()).decode())
+    brief = command.get("brief")
     payload = (
         {"base64": base64.b64encode(event.data).decode()} if isinstance(event.data, bytes) else {"data": event.data}
     )
@@ -133,8 +138,32 @@ async def perform(client, command):
         await warm_up(client, command["warm_gate"])
     stream, gate, stop = command.get("stream"), command.get("gate"), threading.Event()
 
+    loop = asyncio.get_running_loop()
+
+    def call(method, *args, **options):
+        """Calls either client from a thread."""
+        if not isinstance(client, tidemark.AsyncClient):
+            return method(*args, **options)
+        return asyncio.run_coroutine_threadsafe(method(*args, **options), loop).result()
+
+    def write_later():
+        wait_at(command["write_gate"])
+        if command.get("renew"):
+            call(client.renew_token)
+        try:
+            call(client.append, command["write_to"], 0)
+            say(written=201)
+        except tidemark.TidemarkError as error:
+            say(written=error.status)
+
+    if "write_gate" in command:
+        writers.append(threading.Thread(target=write_later, daemon=True))
+        writers[-1].start()
+
     def handle(event):
-        show(event)
+        if "notify" in command:
+            call(client.append, command["notify"], event.data, idempotency_key=f"{stream} {event.id}")
+        show(event, command)
         wait_at(gate)
         if command.get("stop"):
             stop.set()
@@ -157,10 +186,15 @@ async def perform(client, command):
             await result(getattr(client, op)(stream))
         case "tail":
             for event in (await result(client.tail(stream, command["n"]))).events:
-                show(event)
+                show(event, command)
+        case "follow" if command.get("shared"):
+            many = client.follow_many()
+            many.add(stream, after=command["after"], wait=command.get("wait", 0), on_gap=show_gap)
+            async for _, event in items(many):
+                show(event, command)
         case "read" | "follow" as op:
             async for event in items(getattr(client, op)(stream, after=command.get("after"), on_gap=show_gap)):
-                show(event, command.get("brief"))
+                show(event, command)
                 if gate:
                     await asyncio.to_thread(wait_at, gate)
         case "consume":
@@ -171,7 +205,10 @@ async def perform(client, command):
             return {"got": await follow_many(client.follow_many(), command["streams"])}
         case "tails":
             tails = client.tails(1, prefix=command.get("prefix"), cursors=command.get("cursors"))
-            return {"tails": [brief(tail) async for tail in items(tails)]}
+            found = [tail async for tail in items(tails)]
+            for event in (event for tail in found for event in tail.events if command.get("bytes")):
+                show(event, command)
+            return {"tails": list(map(brief, found))}
         case "list":
             return {"names": [listed.name async for listed in items(client.streams(command["prefix"]))]}
     return {}
@@ -183,13 +220,22 @@ async def run(command):
     options = {"retry_for": 0 if command.get("one_try") else command.get("deadline_ms", 60_000) / 1000}
     if "buffer_bytes" in command:
         options["buffer_bytes"] = command["buffer_bytes"]
-    client = kind(command["url"], token=Path(command["token_file"]).read_text, **options)
+
+    def token():
+        text = Path(command["token_file"]).read_text()
+        if command.get("shows_calls"):
+            say(asked=True)
+        return text
+
+    client = kind(command["url"], token=token, **options)
     try:
         say(done=True, **await perform(client, command))
     except tidemark.StreamReplaced as error:
         say(error="replaced", message=str(error))
     except Exception as error:
         say(error=str(getattr(error, "status", None)), message=repr(error))
+    while writers:
+        await asyncio.to_thread(writers.pop().join)
     await result(client.aclose() if is_async else client.close())
 
 

@@ -150,3 +150,16 @@ def test_delete_tells_an_absent_stream_from_a_wrong_url(url, client, stream):
     with tidemark.Client(url + "/wrong") as astray, pytest.raises(tidemark.NotFound):
         astray.delete(stream)
     assert [client.delete(stream), client.delete(stream)] == [True, False]
+
+
+def test_an_idempotency_key_holds_across_clients(url, client, stream, data):
+    first = client.append_all(stream, [1, 2], idempotency_key="k")
+    with tidemark.Client(url) as other:
+        sent = [other.send(stream, 3), other.send(stream, 4, idempotency_key="l"), other.send(stream, 5)]
+        again = other.append_all(stream, [1, 2], idempotency_key="k")
+        with pytest.raises(tidemark.TidemarkError, match="another body"):
+            other.append(stream, 6, idempotency_key="k")
+    assert (again, first.duplicate, again.duplicate, sent[1].result().duplicate) == (first, False, True, False)
+    with pytest.raises(ValueError, match="idempotency_key"):
+        client.append(stream, 7, idempotency_key="é")
+    assert data(stream) == [1, 2, 3, 4, 5]

@@ -39,3 +39,10 @@ def test_headers_are_read_only_and_an_event_can_still_be_copied(client, stream):
     assert json.loads(json.dumps(dataclasses.asdict(event)))["headers"] == {"a": "b"}
     assert type(event)(**dataclasses.asdict(event)).headers == {"a": "b"}
     assert {event} == {tidemark.Event(event.id, event.cursor, 1, at=event.at)}
+
+
+def test_lookups_ignore_case(client, stream):
+    client.append(stream, 1, headers={"correlationId": "7"})
+    headers = client.tail(stream).events[0].headers
+    assert (headers["correlationId"], headers.get("CORRELATIONID"), "correlationId" in headers) == ("7", "7", True)
+    assert (list(headers), headers.get(7), headers.get("other", "")) == (["correlationid"], None, "")

@@ -223,3 +223,25 @@ def test_a_handler_of_sigterm_that_exits_keeps_the_sends(program, stream, data):
         sys.exit(1)
     """)
     assert data(stream) == list(range(500))
+
+
+FORKED = """
+    import os
+    if not (child := os.fork()):
+        client = tidemark.Client({url})
+        for n in range(500):
+            client.send(stream, n)
+        os._exit(7)
+    assert os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) == 7
+"""
+
+
+def test_a_forked_job_that_ends_with_os_exit_waits_for_its_sends(program, stream, data):
+    program(FORKED.format(url="url"))
+    assert data(stream) == list(range(500))
+
+
+def test_a_forked_job_that_ends_with_os_exit_warns_of_the_rest(program):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        assert "500 events are unsent" in program(FORKED.format(url=f"'http://127.0.0.1:{closed.getsockname()[1]}'"))

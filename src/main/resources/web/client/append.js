@@ -4,11 +4,13 @@ import { laneOf } from './lanes.js';
 import { checkTimeLimit, refuseUnknown, warnOfUnknown, withoutNulls } from './options.js';
 import { payloadOfAll, payloadOfOne, checkedHeaders } from './payloads.js';
 import { unusable } from './problems.js';
+import { newProducer } from './producers.js';
+import { ISOLATES_CALLS } from './runtime.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
 const APPEND_OPTIONS = ['url', 'token', 'deadlineMs', 'keepalive', 'finish', 'finishAfterIdle', 'expireAfter', 'contentType', 'ifMatch',
-  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch', 'eventHeaders'];
+  'ifEmpty', 'sameStream', 'maxQueuedBytes', 'shareRequests', 'timeoutMs', 'useFetch', 'eventHeaders', 'idempotencyKey'];
 
 /** @type {typeof Api.append} */
 export function append(stream, value, given) {
@@ -42,6 +44,12 @@ function store(stream, given, encode) {
     const options = withoutNulls(given);
     if (options.finish === false) options.finish = undefined;
     if (options.ifMatch !== undefined && !/^"?[\w-]+"?$/.test(options.ifMatch)) throw unusable("the option 'ifMatch' isn't a cursor or an id");
+    const key = options.idempotencyKey;
+    if (key !== undefined && !(typeof key === 'string' && /^[ -~]{1,255}$/.test(key) && key.trim())) {
+      throw unusable("the option 'idempotencyKey' must be a string of 1 to 255 printable ASCII characters");
+    }
+    // Such a call has a producer of its own, and a stream remembers ten times as many keys.
+    if (ISOLATES_CALLS) options.idempotencyKey ??= newProducer().id;
     checkTimeLimit('timeoutMs', options.timeoutMs, 1);
     const payload = encode(options);
     const lane = laneOf(options.url, stream);

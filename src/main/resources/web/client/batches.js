@@ -25,7 +25,7 @@ import { pauseMs, sleep } from './retries.js';
  * @returns {Promise<void>}
  */
 export function sendBatch(lane, calls, producer, tried) {
-  const identity = new Identity(producer, tried?.epoch);
+  const identity = new Identity(producer, tried?.epoch, calls[0].options.idempotencyKey);
   if (tried?.failure) identity.note(calls, tried.failure);
   return sendAs(identity, lane, calls, tried);
 }
@@ -125,7 +125,7 @@ function guardOf({ cursor }, call) {
 
 /**
  * @param {Call[]} calls
- * @returns {{type: string, body: string | Blob}} the same for each try, on either route
+ * @returns {{type: string, body: import('./payloads.js').Body}} the same for each try, on either route
  */
 export function bodyOfBatch(calls) {
   return calls.length > 1 ? joinedBody(calls.map(call => call.payload)) : calls[0].payload;
@@ -157,7 +157,7 @@ async function postBatch(lane, calls, headers, timeouts) {
   const began = performance.now();
   const until = began + tryMs(bytes, timeouts);
   const post = async (keepalive = false) => {
-    const answer = await ask(address, calls[0].options, { method: 'POST', headers, body, until, keepalive });
+    const answer = await ask(address, calls[0].access, { method: 'POST', headers, body, until, keepalive });
     lane.routes.size.carried(bytes, performance.now() - began);
     if (headers['Producer-Id']) lane.routes.noteSupport(answer);
     return acknowledgementIn(answer, address);

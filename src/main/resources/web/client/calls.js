@@ -2,6 +2,8 @@
 import { sizeOf } from './payloads.js';
 import { errorOf } from './problems.js';
 import { DEADLINE_MS, lastMessageOf } from './retries.js';
+import { ISOLATES_CALLS } from './runtime.js';
+import { sourceOf } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -10,7 +12,7 @@ const QUEUED_BYTES_MAX = 512 << 20;
 /** About the heap of a waiting call, without its payload. */
 const CALL_BYTES = 512;
 /** Calls share a request only if these options are the same. */
-const SHARED_OPTIONS = /** @type {const} */ (['token', 'finishAfterIdle', 'expireAfter', 'sameStream', 'shareRequests', 'useFetch']);
+const SHARED_OPTIONS = /** @type {const} */ (['finishAfterIdle', 'expireAfter', 'sameStream', 'shareRequests', 'useFetch']);
 
 /** @typedef {{[K in keyof Api.AppendOptions]: NonNullable<Api.AppendOptions[K]>}} CallOptions */
 
@@ -67,9 +69,12 @@ export class Call {
     const { deadlineMs = DEADLINE_MS, maxQueuedBytes = QUEUED_BYTES_MAX, timeoutMs } = options;
     this.payload = payload;
     this.options = options;
+    /** A call keeps the tokens of the user who has made it, also after `renewToken`. */
+    this.access = { token: sourceOf(options.token) ?? options.token, useFetch: options.useFetch };
     this.until = Date.now() + deadlineMs;
     this.bytes = sizeOf(payload);
-    if (queuedBytes > 0 && queuedBytes + this.bytes + CALL_BYTES > maxQueuedBytes) {
+    // An isolated call may end without an outcome, and would then count for ever.
+    if (!ISOLATES_CALLS && queuedBytes > 0 && queuedBytes + this.bytes + CALL_BYTES > maxQueuedBytes) {
       throw errorOf('queue_full', `waiting appends would exceed 'maxQueuedBytes' (${maxQueuedBytes}); await earlier ones`, { retryable: true });
     }
     queuedBytes += this.bytes + CALL_BYTES;
@@ -93,20 +98,21 @@ export class Call {
   }
 
   get #goesAlone() {
-    return this.payload.lines === 0 || this.options.finish !== undefined || this.options.keepalive || this.hasCondition;
+    return this.payload.lines === 0 || this.options.finish !== undefined || this.options.keepalive || this.hasCondition
+      || this.options.idempotencyKey !== undefined;
   }
 
   /** True if the call may share a request with those for other streams. */
   get mayBePart() {
-    const { shareRequests = true, finish, sameStream, contentType } = this.options;
+    const { shareRequests = true, finish, sameStream, contentType, idempotencyKey } = this.options;
     // The user's own envelopes may have ids, which only the stream's route takes.
     const mayImport = contentType !== undefined && /vnd\.tidemark/i.test(contentType);
-    return shareRequests && finish === undefined && !sameStream && !this.hasCondition && !mayImport;
+    return shareRequests && finish === undefined && !sameStream && !this.hasCondition && !mayImport && idempotencyKey === undefined;
   }
 
   /** @param {Call} other */
   hasOptionsOf(other) {
-    return SHARED_OPTIONS.every(name => this.options[name] === other.options[name]);
+    return this.access.token === other.access.token && SHARED_OPTIONS.every(name => this.options[name] === other.options[name]);
   }
 
   /** @param {Call} other */

@@ -4,6 +4,7 @@ import { mayPass } from './network.js';
 import { endOf, errorOf, isAbsence, tell, unusable } from './problems.js';
 import { LOOK_MS, pauseMs, sleep } from './retries.js';
 import { whenOnline } from './silence.js';
+import { pauseAfterRefusal, sourceOf, whenRenewed } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -16,6 +17,8 @@ const REASON_BYTES_MAX = 200;
 const LEAVE_MS = 2_000;
 /** Fields of a release that older servers refuse. */
 const NEWER_FIELDS = ['reason', 'untried', 'rest_untried'];
+/** Ends a waiting take at `renewToken`. */
+const RENEWED = new Error('the token was renewed');
 /** @type {Record<string, number>} */
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
@@ -84,17 +87,21 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
    * @returns {Promise<T>}
    */
   async function persist(call, passes = mayPass) {
-    for (let failures = 0; ; failures++) {
+    for (let failures = 0, refusals = 0; ; failures++) {
       try {
         const result = await call();
         if (!connected) tell(onState, 'open');
         connected = true;
         return result;
       } catch (/** @type {any} */ failure) {
-        if (closing.signal.aborted || !(passes(failure) || failure.status >= 500)) throw failure;
+        if (failure === RENEWED) continue;
+        const source = failure.status === 401 && sourceOf(token);
+        // Each call has tried two tokens.
+        const refusedMs = source ? pauseAfterRefusal(source, failure, ++refusals + 1) : undefined;
+        if (closing.signal.aborted || !(refusedMs || passes(failure) || failure.status >= 500)) throw failure;
         connected = false;
         tell(onState, 'waiting', failure);
-        await sleep(isAbsence(failure) ? LOOK_MS : pauseMs(failures), closing.signal);
+        await sleep(refusedMs ?? (isAbsence(failure) ? LOOK_MS : pauseMs(failures)), closing.signal);
         closing.signal.throwIfAborted();
       }
     }
@@ -171,15 +178,18 @@ export function startWorker(stream, name, consumer, onEvent, options, onState, w
     const stop = () => { stopping = verbs.leave(consumer, { signal: AbortSignal.timeout(LEAVE_MS) }).catch(() => {}).then(() => abort.abort()); };
     closing.signal.addEventListener('abort', stop);
     const stopListening = whenOnline(() => abort.abort(new Error('the network has changed')));
+    const ignoreRenewals = whenRenewed(renewed => renewed === token && abort.abort(RENEWED));
     try {
       return await verbs.take(consumer, { max, waitMs: TAKE_WAIT_MS, signal: abort.signal });
     } catch (/** @type {any} */ failure) {
+      if (abort.signal.reason === RENEWED) throw RENEWED;
       if (failure.status !== 401 || typeof token !== 'function') throw failure;
       // Even a new token may expire during the wait. A take that doesn't wait shows whether the tokens are wrong.
       return { events: [], gaps: [], more: true };
     } finally {
       closing.signal.removeEventListener('abort', stop);
       stopListening();
+      ignoreRenewals();
       await stopping;
     }
   }

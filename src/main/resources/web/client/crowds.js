@@ -2,7 +2,7 @@
 import { SocketProbe } from './fallback.js';
 import { streamsAddress } from './requests.js';
 import { SharedConnection } from './shared.js';
-import { tokenFrom } from './tokens.js';
+import { sourceOf } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -78,9 +78,15 @@ export class Crowd {
 
   /** @param {Api.Token | undefined} token */
   async renew(token) {
-    if (typeof token === 'function' && token === this.token) tokenFrom(token).discard();
-    const text = typeof token === 'function' ? await tokenFrom(token).text : token;
+    const source = sourceOf(token);
+    if (token === this.token) source?.drop();
+    const text = source ? await source.current() : /** @type {string | undefined} */ (token);
     this.token = token;
+    this.show(text);
+  }
+
+  /** @param {string | undefined} text a new token for the shared connections */
+  show(text) {
     this.#connections.forEach(connection => connection.renew(text));
   }
 }

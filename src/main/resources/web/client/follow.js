@@ -8,6 +8,7 @@ import { endOf, FINISHED, isAbsence, needsUpgrade, problemOf, tell } from './pro
 import { addressOf } from './requests.js';
 import { LOOK_MS, pauseMs } from './retries.js';
 import { SilenceWatch, whenOnline } from './silence.js';
+import { pauseAfterRefusal, recheckMs, sourceOf, tokenFailure, whenRenewed } from './tokens.js';
 import { openConnection } from './transports.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
@@ -64,13 +65,26 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
   let wasAbsent = false;
   let serverWaits = true;
   let stopWaiting = () => {};
-  /** True from a refusal of the token until the server has accepted the next one. */
-  let renewing = false;
+  /** The refusals of tokens since the server has accepted one. */
+  let refusals = 0;
+  /** @type {Promise<string | undefined> | undefined} a function's token at the last try */
+  let shown;
+  const beganMs = performance.now();
+  let recheckAtMs = beganMs;
+  /** Counts the calls of `renewToken`. Messages that came before one aren't delivered after it. */
+  let renewals = 0;
+  const stopListening = whenRenewed(token => {
+    if (token !== crowd.token) return;
+    renewals++;
+    // All followers must leave a shared connection before the first comes back.
+    connectAfter(0);
+  });
 
   function close() {
     if (closed) return;
     closed = true;
     stopWaiting();
+    stopListening();
     disconnect();
     crowd.count(-1);
     onClose?.();
@@ -83,7 +97,8 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
    * @param {number} chars
    */
   function inTurn(step, chars) {
-    if (awaitHandler) backlog.add(() => closed || step(), chars);
+    const before = renewals;
+    if (awaitHandler) backlog.add(() => closed || renewals !== before || step(), chars);
     else step();
   }
 
@@ -107,10 +122,60 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     stopWaiting = () => [limit, doubt].forEach(timer => clearTimeout(timer));
   }
 
+  /** The server doesn't wait for a stream that the token may not read. So a repeated 404 is a reason to ask for the next token. */
+  function recheckIfDue() {
+    if (performance.now() < recheckAtMs) return;
+    recheckAtMs = performance.now() + recheckMs(performance.now() - beganMs);
+    tryOtherToken(() => !closed && !greeted);
+  }
+
+  /**
+   * Connects again if the function has another token, which may have the right to read.
+   *
+   * @param {() => boolean} isNeeded
+   * @returns {Promise<boolean>}
+   */
+  async function tryOtherToken(isNeeded) {
+    const before = renewals;
+    const text = await sourceOf(crowd.token)?.otherThan(await shown);
+    if (renewals !== before) return true;
+    if (text === undefined || !isNeeded()) return false;
+    connectAfter(0);
+    crowd.show(text);
+    return true;
+  }
+
+  /**
+   * Ends the connection or the pause, and begins a pause that a new network cuts short.
+   *
+   * @param {number} ms
+   */
+  function connectAfter(ms) {
+    disconnect();
+    const resume = () => {
+      disconnect();
+      inTurn(connect, 0);
+    };
+    const timer = setTimeout(resume, ms);
+    const ignoreNetwork = whenOnline(resume);
+    disconnect = () => {
+      clearTimeout(timer);
+      ignoreNetwork();
+    };
+  }
+
+  function noteAccepted() {
+    const source = sourceOf(crowd.token);
+    if (source) source.hasWorked = true;
+    refusals = 0;
+  }
+
   const asksToWait = () => wasAbsent && serverWaits && !greeted;
   const lacksRoute = (/** @type {boolean} */ bySocket) => crowd.shares === 'always' && crowd.isRefused(bySocket);
 
   function connect() {
+    disconnect();
+    shown = sourceOf(crowd.token)?.current().catch(() => undefined);
     const hasSockets = typeof WebSocket === 'function';
     const trySocket = needsBytes ? failures % 2 === 0 : socketsWork || (failures % 2 === 0 && hasSockets);
     const bySocket = transport ? transport === 'websocket' : trySocket && !lacksRoute(true);
@@ -141,7 +206,7 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
       if (message.finish) return;
       if (message.type === 'finished') disconnect();
       if (message.type === 'error') problem = message;
-      else renewing = false;
+      else noteAccepted();
       if (message.type === 'waiting') {
         failures = 0;
         awaitSocket();
@@ -236,11 +301,19 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
    * @param {any} problem
    */
   function reconnect(problem) {
-    if (problem?.status === 401 && typeof crowd.token === 'function' && !renewing) {
-      renewing = true;
-      return connect();
+    const source = sourceOf(crowd.token);
+    if (source && problem?.status === 403 && isTidemarks(problem) && refusals++ === 0) {
+      tryOtherToken(() => !closed).then(found => found || end(problem));
+      return;
     }
-    renewing = false;
+    if (source && problem?.status === 401 && source.wasMalformed) {
+      problem = tokenFailure();
+    } else if (source && problem?.status === 401) {
+      const ms = pauseAfterRefusal(source, problem, ++refusals);
+      if (ms === undefined) return end(problem);
+      connectAfter(ms);
+      return ms > 0 ? tell(onState, 'waiting', problem) : undefined;
+    }
     if (asksToWait() && problem?.status === 400) {
       serverWaits = false;
       return connect();
@@ -252,23 +325,16 @@ export function followIn(crowd, stream, onEvent, given, onClose) {
     if (crowdedOut || (!awaited && problem?.retryable === false && !(problem.status >= 500))) return end(problem);
     if (awaited) {
       if (crowd.token) problem.detail += ', or the token may not read it';
-      if (!wasAbsent) beginWaiting(problem);
+      if (wasAbsent) recheckIfDue();
+      else beginWaiting(problem);
+      noteAccepted();
       failures = 0;
       // All that the stream will have is newer than this call.
       if ((subscription.cursor || 'latest') === 'latest') subscription.cursor = 'earliest';
     }
     const lookMs = wasAbsent ? LOOK_MS : 0;
     wasAbsent ||= awaited;
-    const resume = () => {
-      disconnect();
-      connect();
-    };
-    const timer = setTimeout(resume, awaited ? lookMs : problem?.retry_after_ms ?? pauseMs(failures++));
-    const stopListening = whenOnline(resume);
-    disconnect = () => {
-      clearTimeout(timer);
-      stopListening();
-    };
+    connectAfter(awaited ? lookMs : problem?.retry_after_ms ?? pauseMs(failures++));
     tell(onState, 'waiting', problem);
   }
 

@@ -2,6 +2,7 @@
 import { sendBatch } from './batches.js';
 import { Call } from './calls.js';
 import { routesOf } from './routes.js';
+import { ISOLATES_CALLS } from './runtime.js';
 
 /** Limit of a request that several calls share. */
 const BATCH_EVENTS_MAX = 1_000;
@@ -93,7 +94,7 @@ export class Lane {
     }
     this.#isBusy = false;
     idleLanes.add(this);
-    if (!this.cursor) this.#forget();
+    if (!this.cursor || ISOLATES_CALLS) this.#forget();
     if (idleLanes.size > IDLE_LANES_MAX) {
       const [oldest] = idleLanes;
       oldest.#forget();

@@ -9,6 +9,7 @@ import { unusable } from './problems.js';
 import { newProducer } from './producers.js';
 import { ask, streamsAddress } from './requests.js';
 import { lastMessageOf, pauseMs, sleep } from './retries.js';
+import { ISOLATES_CALLS } from './runtime.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -36,7 +37,7 @@ export function appendMany(envelopes, given) {
       part.failure && !mayPass(part.failure) ? part : { ...part, failure, inDoubt: part.inDoubt || call.stored === 'unknown' })), call);
     const server = address.origin + address.pathname;
     const writer = manyWriters.get(server) ?? { producer: newProducer(), last: Promise.resolve() };
-    manyWriters.set(server, writer);
+    if (!ISOLATES_CALLS) manyWriters.set(server, writer);
     writer.last = writer.last.then(() => sendParts(address, parts, call, writer.producer));
     return /** @type {Promise<any>} */ (call.result);
   } catch (failure) {
@@ -84,7 +85,7 @@ async function sendParts(address, parts, call, producer) {
     // The server begins parts for as long as an ordinary append may take.
     const until = performance.now() + TIMES.answer + tryMs(call.bytes, timeouts);
     call.stored = 'unknown';
-    const askedMs = await tryParts(address, open, () => ask(address, call.options, { method: 'POST', headers, body, until }));
+    const askedMs = await tryParts(address, open, () => ask(address, call.access, { method: 'POST', headers, body, until }));
     call.stored = 'no';
     if (isTimeout(open[0].failure) && timeouts++ === 0 && call.options.deadlineMs === undefined) call.until += tryMs(call.bytes) - tryMs(0);
     open = open.filter(part => !part.appended && mayPass(part.failure));

@@ -3,12 +3,14 @@
 import { isAcknowledgement, noAcknowledgement } from './batches.js';
 import { asError } from './calls.js';
 import { tryMs } from './network.js';
+import { lengthOf } from './payloads.js';
 import { ask, streamsAddress } from './requests.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
+/** @import { Body } from './payloads.js' */
 
-/** @typedef {{head: string, body: string | Blob, bytes: number}} Framed */
+/** @typedef {{head: string, body: Body, bytes: number}} Framed */
 
 const BEYOND_ASCII = /[^\0-\x7f]/;
 
@@ -16,11 +18,11 @@ const BEYOND_ASCII = /[^\0-\x7f]/;
  * @param {string} stream
  * @param {string} producer
  * @param {number} epoch
- * @param {{type: string, body: string | Blob}} content
+ * @param {{type: string, body: Body}} content
  * @returns {Framed}
  */
 export function partOf(stream, producer, epoch, { type, body }) {
-  const bytes = typeof body !== 'string' ? body.size : (BEYOND_ASCII.test(body) ? new TextEncoder().encode(body) : body).length;
+  const bytes = typeof body !== 'string' ? lengthOf(body) : (BEYOND_ASCII.test(body) ? new TextEncoder().encode(body) : body).length;
   const writer = `"stream":${JSON.stringify(`${stream}`)},"producer":"${producer}","epoch":${epoch},"seq":0`;
   return { head: `{${writer},"content_type":${JSON.stringify(`${type}`.trim())},"bytes":${bytes}}`, body, bytes };
 }
@@ -29,19 +31,19 @@ export function partOf(stream, producer, epoch, { type, body }) {
  * Makes one try. Rejects if the whole request has failed.
  *
  * @param {Framed[]} parts
- * @param {import('./calls.js').CallOptions} options
+ * @param {import('./calls.js').Call} first has the options of all
  * @param {boolean} ids asks for the id of each event
  * @returns {Promise<{answer: WholeResponse, outcomes: (Error | Api.Appended & {ids?: string[]})[]}>}
  */
-export async function postParts(parts, { url, token, useFetch, finishAfterIdle, expireAfter }, ids) {
+export async function postParts(parts, { options: { url, finishAfterIdle, expireAfter }, access }, ids) {
   const address = streamsAddress(url, '/../events', { ids: ids || undefined, finish_after_idle: finishAfterIdle, expire_after: expireAfter });
   const body = parts.every(part => typeof part.body === 'string')
     ? parts.map(part => `${part.head}\n${part.body}\n`).join('')
-    : new Blob(parts.flatMap(part => [`${part.head}\n`, part.body, '\n']));
+    : concatenated(parts.flatMap(part => [`${part.head}\n`, part.body, '\n']));
   const until = performance.now() + tryMs(parts.reduce((sum, part) => sum + part.head.length + part.bytes, 0));
   const headers = { 'Content-Type': 'application/vnd.tidemark.parts' };
   try {
-    const answer = await ask(address, { token, useFetch }, { method: 'POST', headers, body, until });
+    const answer = await ask(address, access, { method: 'POST', headers, body, until });
     const entries = /json/.test(answer.headers.get('Content-Type') ?? '') ? (await answer.json())?.streams : undefined;
     if (!Array.isArray(entries) || entries.length !== parts.length || !entries.every(entry => entry?.problem || isAcknowledgement(entry))) {
       throw noAcknowledgement(answer, address, 'unknown');
@@ -50,6 +52,22 @@ export async function postParts(parts, { url, token, useFetch, finishAfterIdle, 
   } catch (failure) {
     throw asError(failure);
   }
+}
+
+/**
+ * @param {Body[]} pieces
+ * @returns {Body} a Blob only if a piece is one, because jsdom's Blob can't be sent
+ */
+function concatenated(pieces) {
+  if (!pieces.every(piece => typeof piece === 'string' || ArrayBuffer.isView(piece))) return new Blob(pieces);
+  const encoded = pieces.map(piece => (typeof piece === 'string' ? new TextEncoder().encode(piece) : piece));
+  const whole = new Uint8Array(encoded.reduce((sum, piece) => sum + piece.length, 0));
+  let at = 0;
+  for (const piece of encoded) {
+    whole.set(piece, at);
+    at += piece.length;
+  }
+  return whole;
 }
 
 /** @param {Api.Problem} problem */

@@ -1,6 +1,7 @@
 // Makes the body of an append. It is made at the call, so the caller may change its values afterwards.
 import { warnOnce } from './options.js';
 import { unusable } from './problems.js';
+import { typeOf } from './runtime.js';
 
 export const NDJSON = 'application/x-ndjson';
 export const ENVELOPES = 'application/vnd.tidemark.events+ndjson';
@@ -17,10 +18,12 @@ const MANY_EVENTS = /^[^;]*([nl]d-?json|jsonl|json-?lines|json-?nd)\s*(;|$)/i;
 const JOINED_BYTES_MAX = 16 << 10;
 const ENVELOPE_CHARS = 36;
 
+/** @typedef {string | Blob | Uint8Array<ArrayBuffer>} Body */
+
 /**
  * @typedef {object} Payload
  * @property {string} type media type of the body
- * @property {string | Blob} body
+ * @property {Body} body
  * @property {number} [events] their number, unless that is 1
  * @property {number} lines the number of events if the body can be joined with others as lines, else 0
  * @property {Uint8Array} [binary] the bytes of an event that joins others as an envelope
@@ -35,14 +38,14 @@ const ENVELOPE_CHARS = 36;
  */
 export function payloadOfOne(value, contentType, finishes, headers) {
   if (headers) {
-    if (value instanceof Blob) throw unusable("with 'eventHeaders', pass await blob.arrayBuffer() instead of a Blob");
+    if (isBlob(value)) throw unusable("with 'eventHeaders', pass await blob.arrayBuffer() instead of a Blob");
     if (MANY_EVENTS.test(contentType ?? '')) throw unusable("with 'eventHeaders', append() takes one event; use appendAll() for several");
     return payloadOfAll([value], contentType, false, headers);
   }
   if (contentType === undefined) return { type: 'application/json', body: jsonOf(value, 'the value'), lines: 1 };
   if (!/^[!-~][ -~]*$/.test(contentType)) throw unusable("the option 'contentType' isn't a media type such as text/plain");
-  const binary = value instanceof Blob ? (value.size === 0 ? new Uint8Array() : undefined) : exactBytes(value);
-  const body = binary ? new Blob([binary]) : /** @type {Blob} */ (value);
+  const binary = isBlob(value) ? (value.size === 0 ? new Uint8Array() : undefined) : exactBytes(value);
+  const body = binary ?? /** @type {Blob} */ (value);
   if (!binary || binary.length > JOINED_BYTES_MAX || NOT_PLAIN_BYTES.test(contentType)) return { type: contentType, body, lines: 0 };
   if (finishes && binary.length === 0) return { type: contentType, body, lines: 0 };
   // The server refuses an empty body.
@@ -57,7 +60,7 @@ export function payloadOfOne(value, contentType, finishes, headers) {
  */
 export function checkedHeaders(headers) {
   if (headers === undefined || headers === null) return undefined;
-  if (Object.prototype.toString.call(headers) !== '[object Object]') throw unusable("an event's headers are an object such as { type: 'paid' }");
+  if (typeOf(headers) !== 'Object') throw unusable("an event's headers are an object such as { type: 'paid' }");
   return Object.values(headers).some(value => value !== undefined) ? headers : undefined;
 }
 
@@ -80,7 +83,20 @@ export function joinedBody(payloads) {
  */
 export function sizeOf({ type, body, binary }) {
   if (typeof body === 'string') return body.length;
-  return binary ? Math.ceil(body.size * 4 / 3) + type.length + ENVELOPE_CHARS : body.size;
+  return binary ? Math.ceil(binary.length * 4 / 3) + type.length + ENVELOPE_CHARS : lengthOf(body);
+}
+
+/** @param {Blob | Uint8Array} bytes */
+export function lengthOf(bytes) {
+  return ArrayBuffer.isView(bytes) ? bytes.length : bytes.size;
+}
+
+/**
+ * @param {unknown} value
+ * @returns {value is Blob}
+ */
+function isBlob(value) {
+  return ['Blob', 'File'].includes(typeOf(value));
 }
 
 /**
@@ -92,7 +108,7 @@ export function sizeOf({ type, body, binary }) {
  */
 export function payloadOfAll(values, contentType, mayBeEmpty, headers) {
   if (typeof values === 'string' || !values?.[Symbol.iterator]) throw new TypeError('appendAll takes an array of values');
-  if (values instanceof Uint8Array) warnOnce("appendAll() makes an event of each byte of a Uint8Array; use append() with 'contentType'");
+  if (typeOf(values) === 'Uint8Array') warnOnce("appendAll() makes an event of each byte of a Uint8Array; use append() with 'contentType'");
   const isJson = contentType === undefined;
   const lines = Array.from(values, (value, at) => (isJson ? jsonOf(value, `the value at index ${at}`) : envelopeOf(value, contentType)));
   if (lines.length === 0 && !mayBeEmpty) throw new RangeError('there is nothing to append');
@@ -128,7 +144,7 @@ export function jsonOf(value, name) {
 function warnOfLoss(value, depth) {
   if (typeof value === 'number' && !Number.isFinite(value)) warnOnce(`an appended ${value} is stored as null, because JSON lacks it`);
   if (typeof value !== 'object' || value === null || (value.toJSON && !ArrayBuffer.isView(value))) return;
-  const type = Object.prototype.toString.call(value).slice('[object '.length, -1);
+  const type = typeOf(value);
   if (NOT_FOR_JSON.test(type) || ArrayBuffer.isView(value)) {
     warnOnce(`an appended ${type} is stored as JSON, which doesn't keep it; convert it, or store bytes with the option 'contentType'`);
   } else if (depth > 0) {
@@ -143,7 +159,7 @@ function warnOfLoss(value, depth) {
 function exactBytes(value) {
   if (typeof value === 'string') return new TextEncoder().encode(value);
   if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice();
-  if (value instanceof ArrayBuffer) return new Uint8Array(value).slice();
+  if (typeOf(value) === 'ArrayBuffer') return new Uint8Array(/** @type {ArrayBuffer} */ (value)).slice();
   throw unusable("with 'contentType', a value is a string, an ArrayBuffer or a view of one; append() also takes a Blob");
 }
 

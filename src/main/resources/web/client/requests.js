@@ -4,16 +4,18 @@ import { dispatcherFor, dispatchWhole, noteReached } from './dispatch.js';
 import { isBadHandshake, isKnown, isOutage, isTidemarks, isTimeout, noteKnown, TIMES } from './network.js';
 import { warnOnce } from './options.js';
 import { isAbsence, unusable } from './problems.js';
-import { tokenFrom } from './tokens.js';
+import { sourceOf, tokenFailure, UNSENDABLE } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
+/** @import { TokenSource } from './tokens.js' */
 
 /** This script's address. Bundlers leave it empty, or take a `new URL` around it for an import. */
 const SCRIPT = `${import.meta.url}`.replace(/[?#].*/, '');
 /** The server that this script came from. A copy that comes from elsewhere needs the option `url`. */
 const HOME = SCRIPT.startsWith('http') ? SCRIPT.replace(/[^/]*$/, '') : undefined;
 const IS_BUNDLED = !/\/tidemark\.m?js$/.test(SCRIPT) || SCRIPT.includes('/node_modules/');
+const SPELLS_A_ROUTE = /%2F(events|groups|tail|subscribe|counts|seam|audit|fold|release|verify|record|segment)(%2F|$)/;
 const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
 
 /** @typedef {Omit<RequestInit, 'headers'> & {headers?: Record<string, string>}} PlainRequest */
@@ -21,7 +23,7 @@ const NO_URL = "the option 'url' isn't a URL such as http://127.0.0.1:8440";
  * @typedef {PlainRequest & {until?: number, heard?: () => void}} TimedRequest `until` is a time of `performance.now()`, in place of a signal.
  *   `heard` is told of the bytes that arrive before `ask` resolves
  */
-/** @typedef {{token?: Api.Token | null, useFetch?: boolean | null}} Access The options that each request needs. */
+/** @typedef {{token?: Api.Token | TokenSource | null, useFetch?: boolean | null}} Access The options that each request needs. */
 
 /**
  * @param {string | undefined} url the option
@@ -76,23 +78,31 @@ export function redirectOf(answer) {
  */
 export function ask(address, { token, useFetch }, request) {
   const once = (/** @type {string | undefined} */ text) => askOnce(address, text, useFetch ?? undefined, request);
-  return typeof token === 'function' ? askWithRenewal(token, once) : once(token ?? undefined);
+  const source = sourceOf(token);
+  return source ? askWithRenewal(source, once) : once(/** @type {string | undefined} */ (token ?? undefined));
 }
 
 /**
- * @param {() => string | Promise<string>} token
+ * @param {TokenSource} source
  * @param {(token: string) => Promise<WholeResponse>} once
  * @returns {Promise<WholeResponse>}
  */
-async function askWithRenewal(token, once) {
+async function askWithRenewal(source, once) {
   for (let renewed = false; ; renewed = true) {
-    const { text, discard } = tokenFrom(token);
+    const text = await source.current();
     try {
-      return await once(await text);
+      const answer = await once(text);
+      source.hasWorked = true;
+      return answer;
     } catch (/** @type {any} */ failure) {
-      if (failure?.status !== 401) throw failure;
-      discard();
-      if (renewed) throw failure;
+      if (failure?.status === 401) {
+        source.discard(text);
+        if (renewed) throw source.wasMalformed ? tokenFailure() : failure;
+      } else {
+        source.hasWorked ||= isTidemarks(failure);
+        // After a proxy's 403, the request may have been stored.
+        if (renewed || failure?.status !== 403 || !isTidemarks(failure) || await source.otherThan(text) === undefined) throw failure;
+      }
     }
   }
 }
@@ -155,13 +165,12 @@ async function askOnce(address, token, useFetch, { method, headers: given, body,
   // fetch refuses these with the same error as a broken connection.
   if (!/^https?:$/.test(address.protocol)) throw unusable(NO_URL);
   if (address.username || address.password) throw unusable("the option 'url' has a user or a password; use the option 'token'");
-  if (token && /[^\t -~\x80-\xff]/.test(`${token}`.replace(/[\r\n\t ]+$/, ''))) throw unusable("the option 'token' has characters that no token has");
+  if (token && UNSENDABLE.test(`${token}`.replace(/[\r\n\t ]+$/, ''))) throw unusable("the option 'token' has characters that no token has");
   /** @type {Record<string, string>} */
   const headers = { ...given };
   if (token) headers.Authorization = `Bearer ${token}`;
-  // A proxy that decodes %2F and tidies the path makes another name of one like 'a/' or 'a/../b'. This header lets the server notice.
-  const name = /.*\/v1\/streams\/([^/]*)/.exec(address.pathname)?.[1];
-  if (name !== undefined && /(^|%2F)\.{0,2}(%2F|$)/.test(name)) headers['Tidemark-Stream'] = name;
+  const name = nameToCheck(address, method);
+  if (name !== undefined) headers['Tidemark-Stream'] = name;
   const request = { method, headers, body, signal, keepalive };
   const limitMs = until === undefined ? undefined : Math.max(0, Math.ceil(until - performance.now()));
   const dispatcher = dispatcherFor(address, useFetch);
@@ -176,6 +185,20 @@ async function askOnce(address, token, useFetch, { method, headers: given, body,
   if (!answer.ok) throw await refusalIn(answer, address, method);
   if (!answer.redirected && !isKnown(address) && /json|event-stream/.test(answer.headers.get('Content-Type') ?? '')) noteKnown(address);
   return answer;
+}
+
+/**
+ * A proxy that decodes %2F makes another name of 'a/../b', and another route of 'a/groups'. With the name in a header, the server notices that. A
+ * page's header needs a preflight, so a page sends it only if the decoded path could succeed.
+ *
+ * @param {URL} address
+ * @param {string | undefined} method
+ * @returns {string | undefined} the encoded name; undefined if the request needs no such check
+ */
+function nameToCheck(address, method = 'GET') {
+  const [, name, below] = /.*\/v1\/streams\/([^/]*)(.*)/.exec(address.pathname) ?? [];
+  if (name === undefined || /(^|%2F)\.{0,2}(%2F|$)/.test(name)) return name;
+  return (globalThis.location ? SPELLS_A_ROUTE.test(name) && (method !== 'GET' || !below) : name.includes('%2F')) ? name : undefined;
 }
 
 /**
@@ -196,7 +219,8 @@ async function refusalIn(answer, address, method) {
   }
   const seconds = Number(answer.headers.get('Retry-After'));
   if (seconds > 0 && method === 'POST') problem.retry_after_ms ??= seconds * 1_000;
-  return Object.assign(new Error((problem.detail ?? `status ${answer.status} of ${address}`) + redirectOf(answer)), problem);
+  const advice = answer.status === 404 && address.pathname.includes('%2F') ? "; a proxy must accept %2F, which stands for a name's '/'" : '';
+  return Object.assign(new Error((problem.detail ?? `status ${answer.status} of ${address}${advice}`) + redirectOf(answer)), problem);
 }
 
 /**

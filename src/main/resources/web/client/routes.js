@@ -4,6 +4,7 @@ import { BatchSize, mayPass } from './network.js';
 import { partOf, postParts } from './parts.js';
 import { newProducer, REQUESTS_MAX, spareProducers } from './producers.js';
 import { streamsAddress } from './requests.js';
+import { ISOLATES_CALLS } from './runtime.js';
 
 /** @import { Call } from './calls.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -43,9 +44,18 @@ export function routesOf(url) {
   if (!routes) {
     const server = streamsAddress(url, '/../..').href;
     routes = routesByUrl.get(server) ?? new Routes();
-    routesByUrl.set(server, routes).set(url, routes);
+    if (!ISOLATES_CALLS) routesByUrl.set(server, routes).set(url, routes);
   }
   return routes;
+}
+
+/**
+ * @param {Call} call
+ * @param {any} refusal of its part
+ * @returns {boolean} true if the stream's own route may succeed with the next token
+ */
+function mayRenew(call, refusal) {
+  return typeof call.options.token === 'function' && [401, 403].includes(refusal.status);
 }
 
 /** The appends to one server. */
@@ -172,12 +182,12 @@ export class Routes {
     const ids = turns.some(turn => turn.tried.calls.length > 1);
     const bytes = turns.reduce((sum, { part }) => sum + part.head.length + part.bytes, 0);
     const began = performance.now();
-    await postParts(turns.map(turn => turn.part), turns[0].first.options, ids).then(({ answer, outcomes }) => {
+    await postParts(turns.map(turn => turn.part), turns[0].first, ids).then(({ answer, outcomes }) => {
       this.size.carried(bytes, performance.now() - began);
       this.noteSupport(answer);
       turns.forEach((turn, at) => {
         const outcome = outcomes[at];
-        if (outcome instanceof Error) return this.#retry(turn, outcome, !mayPass(outcome));
+        if (outcome instanceof Error) return this.#retry(turn, outcome, !mayPass(outcome) && !mayRenew(turn.first, outcome));
         handOut(turn.lane, turn.tried.calls, outcome);
         turn.done();
       });

@@ -3,7 +3,7 @@ import { parse, parsePage } from './messages.js';
 import { isKnown, isTidemarks } from './network.js';
 import { unusable } from './problems.js';
 import { SilenceWatch } from './silence.js';
-import { tokenFrom } from './tokens.js';
+import { sourceOf } from './tokens.js';
 import { openConnection } from './transports.js';
 
 export const STREAMS_MAX = 1_000;
@@ -110,9 +110,9 @@ export class SharedConnection {
 
   /** @param {string | undefined} text the crowd's new token */
   renew(text) {
-    const { token } = this.#crowd;
+    const source = sourceOf(this.#crowd.token);
     if (this.#send && text) {
-      this.#discardToken = typeof token === 'function' ? tokenFrom(token).discard : undefined;
+      this.#discardToken = () => source?.discard(text);
       this.#send({ type: 'token', token: text });
     } else if (this.#places.size > 0) {
       this.#disconnect();
@@ -220,7 +220,7 @@ export class SharedConnection {
     const works = () => this.#connect(true);
     const isRefusal = (/** @type {any} */ failure) => (
       failure?.status < 500 && (isTidemarks(failure) || !(isKnown(follower.address) || isKnown(this.#crowd.address))));
-    this.#open(follower.address, works, failure => (isRefusal(failure) ? works() : this.#lose(failure)));
+    this.#open(follower.address, works, failure => (isRefusal(failure) && failure.status !== 401 ? works() : this.#lose(failure)));
   }
 
   /**
@@ -241,8 +241,10 @@ export class SharedConnection {
     if (type === 'finished') {
       this.#remove(place, true);
       place.follower.receive(message, chars);
+    } else if (type === 'error' && message.status === 401) {
+      // The token is the connection's, so a follower that came back to it would be refused again.
+      this.#lose(message);
     } else if (type === 'error') {
-      if (message.status === 401) this.#discardToken?.();
       this.#remove(place, true);
       // Without a WebSocket, the stream's own route refuses a start with a status.
       place.follower.lost(this.bySocket || place.greeted ? message : Object.assign(new Error(message.detail), message, { type: message.problem }));

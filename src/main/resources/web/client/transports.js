@@ -1,9 +1,8 @@
 // The two ways to follow a stream.
 import { askedEventStreams, eventStreams, webSockets } from './connections.js';
 import { noteKnown } from './network.js';
-import { unusable } from './problems.js';
 import { ask } from './requests.js';
-import { tokenFrom } from './tokens.js';
+import { sourceOf, tokenFailure } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 
@@ -40,16 +39,22 @@ import { tokenFrom } from './tokens.js';
  */
 export function openConnection(bySocket, address, token, listener) {
   const open = bySocket ? openSocket : openEventStream;
-  if (typeof token !== 'function') return { cut: open(address, token, listener) };
-  const { text, discard } = tokenFrom(token);
+  const source = sourceOf(token);
+  if (!source) return { cut: open(address, /** @type {string | undefined} */ (token), listener) };
   let isCut = false;
   let cut = () => { isCut = true; };
-  text.then(shown => { if (!isCut) cut = open(address, shown, listener); }).catch(failure => {
-    discard();
+  /** @type {string | undefined} */
+  let shown;
+  const discardToken = () => shown === undefined || source.discard(shown);
+  source.current().then(text => {
+    shown = text;
+    if (!isCut) cut = open(address, text, listener);
+  }).catch(failure => {
+    discardToken();
     // The constructor of a WebSocket quotes a malformed token.
-    if (!isCut) listener.lost(failure.name === 'SyntaxError' ? unusable("the option 'token' or 'url' doesn't suit a WebSocket") : failure);
+    if (!isCut) listener.lost(failure.name === 'SyntaxError' ? tokenFailure("its result doesn't suit a WebSocket") : failure);
   });
-  return { cut: () => cut(), discardToken: discard };
+  return { cut: () => cut(), discardToken };
 }
 
 /** @type {Transport} */

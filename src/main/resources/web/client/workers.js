@@ -65,6 +65,15 @@ function troubleWatch(stream, name, { url, token, useFetch }) {
 }
 
 /**
+ * @param {any} failure
+ * @returns {string} its message and that of its cause, without their stacks
+ */
+function briefly({ message, detail, cause }) {
+  const inner = cause?.message || cause?.code;
+  return inner && !`${message}`.includes(inner) ? `${message} (${inner})` : message ?? detail;
+}
+
+/**
  * @param {string} stream
  * @returns {NonNullable<Api.ConsumeOptions['onState']>}
  */
@@ -72,7 +81,7 @@ function logOfStates(stream) {
   let warned = false;
   return (state, problem) => {
     if (state === 'ended' && problem?.type !== FINISHED) console.error(`consuming '${stream}' ended`, problem);
-    if (state === 'waiting' && !warned) console.warn(`consuming '${stream}' waits, and tries again`, problem);
+    if (state === 'waiting' && !warned) console.warn(`consuming '${stream}' waits, and tries again: ${briefly(problem)}`);
     warned = state === 'waiting';
   };
 }

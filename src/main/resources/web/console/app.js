@@ -85,8 +85,8 @@ function tokenDialog() {
   return html`<div class="veil">
     <form class="card" role="dialog" aria-modal="true" aria-labelledby="token-title" @submit=${submit}>
       <h2 id="token-title">This server asks for a token</h2>
-      <p id="token-hint">Somebody with access to the server makes one: <code>tidemark token create NAME --read ""</code>.
-        The token stays in this browser tab.</p>
+      <p id="token-hint">Paste a JSON Web Token from your backend. Or, if the server has a tokens file, make one there:
+        <code>tidemark token create NAME --config FILE --read ""</code>. The token stays in this browser tab.</p>
       <label>Token <input name="token" type="password" autocomplete="off" aria-describedby="token-hint" required data-focus
         pattern=" *([A-Za-z0-9._]|-)+ *" title="Letters, digits, dots, - and _"></label>
       <button class="main">Go on</button>

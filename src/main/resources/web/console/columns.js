@@ -10,6 +10,7 @@ const WIDTH_MAX = 48;
 /** Objects with fewer fields are read as easily without columns. */
 const FIELDS_MIN = 3;
 const SAMPLE = 20;
+const OF_A_COPY = ['generation', 'id', 'cursor', 'at'];
 /** The key of the column for all headers. No field has that key. */
 const HEADERS = '';
 
@@ -52,7 +53,7 @@ export class Columns {
    */
   cells(time, json, headers) {
     this.#timeWidth = Math.max(this.#timeWidth, time.length);
-    const fields = fieldsOf(json);
+    const fields = payloadFirst(fieldsOf(json));
     if (headers && !this.#widths.has(HEADERS)) {
       this.#widths.set(HEADERS, 'Headers'.length);
       this.head.append(cell('Headers'));
@@ -67,7 +68,7 @@ export class Columns {
     const cells = [...this.#widths].map(([key, width]) => {
       if (key === HEADERS && headers) {
         const all = cell(paintedHeaders(headers));
-        this.#widths.set(key, Math.max(width, Math.min(2 * WIDTH_MAX, all.textContent?.length ?? 0)));
+        this.#widths.set(key, Math.max(width, Math.min(2 * WIDTH_MAX, (all.textContent?.length ?? 0) + all.childElementCount)));
         return all;
       }
       const field = fields.get(key);
@@ -80,6 +81,20 @@ export class Columns {
     });
     return [...fields.keys()].some(key => this.#widths.has(key)) ? cells : null;
   }
+}
+
+/**
+ * Moves the fields that a collection adds to a copy behind the source's name and payload.
+ *
+ * @param {ReturnType<typeof fieldsOf>} fields
+ */
+function payloadFirst(fields) {
+  const nameOf = (/** @type {{path: unknown[]}} */ { path }) => (path.length === 1 ? `${path[0]}` : '');
+  const names = [...fields.values()].map(nameOf);
+  if (!['stream', ...OF_A_COPY].every(name => names.includes(name))) {
+    return fields;
+  }
+  return new Map([...fields].sort(([, a], [, b]) => Number(OF_A_COPY.includes(nameOf(a))) - Number(OF_A_COPY.includes(nameOf(b)))));
 }
 
 /** @param {string | Node} content */

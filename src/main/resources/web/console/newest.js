@@ -7,9 +7,10 @@ import { ask } from './api.js';
 import { dateTime, duration } from './format.js';
 
 const SHOWN_CHARS = 300;
-/** A stream is silent if its newest event is older than a minute, and so many times as old as that of most others. */
+/** A stream is silent if its newest event is older than a minute, and so many times as old as that of most others. A few streams show no norm. */
 const SILENT_FACTOR = 10;
 const SILENT_MS_MIN = 60_000;
+const COMPARED_MIN = 5;
 
 /** @typedef {{stream: string, tail?: string | null, finished?: boolean}} Listed */
 
@@ -33,7 +34,7 @@ export class Newest {
       open = open.filter(stream => page.next && stream > page.next);
     }
     const times = [...this.#known.values()].flatMap(({ at }) => at ?? []).sort((a, b) => a - b);
-    this.#usualAt = times[times.length >> 1] ?? 0;
+    this.#usualAt = times.length < COMPARED_MIN ? 0 : times[times.length >> 1];
   }
 
   /** @param {Listed} listed */

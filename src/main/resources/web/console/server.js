@@ -7,7 +7,6 @@ import { runbook } from './failing.js';
 import { bytes, count, dateTime, duration } from './format.js';
 import { checkName, lastHealth } from './health.js';
 import { Poll } from './poll.js';
-import { size } from './usage.js';
 
 const FORBIDDEN = 403;
 
@@ -89,7 +88,7 @@ export class ServerScreen {
           ? `${bytes(shared('tidemark_redis_memory_bytes'))} of ${bytes(shared('tidemark_redis_memory_max_bytes'))}`
           : bytes(shared('tidemark_redis_memory_bytes')),
       ],
-      ['All archives on disk', size(of('tidemark_archive_bytes'))],
+      ['All archives on disk', bytes(of('tidemark_archive_bytes'))],
       ['Free disk', bytes(shared('tidemark_disk_free_bytes'))],
       ['Events unaccounted for', mismatches === 0 ? 'none' : count(mismatches)],
     ];

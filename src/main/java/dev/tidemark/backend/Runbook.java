@@ -6,6 +6,11 @@ public final class Runbook {
     public static final String GAP = "docs/on-call.md#a-reader-reports-a-gap";
     public static final String CLOCK = "docs/on-call.md#the-clock-was-wrong";
 
+    /** For a server on a loopback address. The console shows a check with this section as a note. */
+    public static final String BUNDLED_REDIS = "docs/install.md#the-bundled-redis";
+
+    public static final String BUNDLED_REDIS_IN_PRODUCTION = "docs/install.md#the-bundled-redis-in-production";
+
     private Runbook() {}
 
     /** The section for the usual fault of a check. */

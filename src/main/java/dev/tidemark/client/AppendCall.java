@@ -36,6 +36,10 @@ final class AppendCall {
     /** The call's entry in the buffer, for a {@link Producer#send}; null if the caller waits. Set before the call is queued. */
     SendBuffer.@Nullable Entry sent;
 
+    /** The idempotency key that replaces the producer's number; null for none. Set before the call is queued. */
+    @Nullable
+    String key;
+
     // written by the holder of the producer's turn
     /** True if no later call may join this one. */
     boolean endsBatch;
@@ -90,6 +94,14 @@ final class AppendCall {
         return body;
     }
 
+    AppendCall withKey(String idempotencyKey) {
+        if (!idempotencyKey.matches("[ -~]{1,255}") || idempotencyKey.isBlank()) {
+            throw new IllegalArgumentException("an idempotency key has 1 to 255 printable ASCII characters");
+        }
+        key = idempotencyKey.strip();
+        return this;
+    }
+
     /** Sets the failure, with the doubt that an earlier batch has left. */
     void fail(RuntimeException why) {
         failure = mayBeStored && why instanceof TidemarkException e ? e.in(Doubt.REFUSED.then(e), "") : why;
@@ -100,12 +112,13 @@ final class AppendCall {
     }
 
     boolean mayJoin() {
-        return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS) && expect.isAnything();
+        return (kind == Kind.EVENTS || kind == Kind.TIMED_EVENTS) && expect.isAnything() && key == null;
     }
 
     /** True if the call may go in a shared request. Envelopes that the user has encoded may be an import, which only the stream's own route accepts. */
     boolean mayShare() {
         return expect.isAnything()
+                && key == null
                 && !(kind == Kind.BODY && contentType.toLowerCase(Locale.ROOT).contains(NewEvent.ENVELOPES));
     }
 

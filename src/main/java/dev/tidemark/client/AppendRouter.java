@@ -70,9 +70,7 @@ final class AppendRouter {
 
     private Acknowledgement send(Http node, HttpRequest.Builder request, Duration within) {
         HttpResponse<byte[]> response = sharedRequests.onOwnRoute(() -> node.call(request, within));
-        Acknowledgement appended = TidemarkException.parsing(
-                "the server's answer isn't an acknowledgement",
-                () -> Acknowledgement.of(JsonFields.of(response.body())));
+        Acknowledgement appended = acknowledgementIn(response);
         HttpHeaders headers = response.headers();
         String member = headers.firstValue("Tidemark-Member").orElse(null);
         named = member == null
@@ -82,6 +80,12 @@ final class AppendRouter {
                         member,
                         Ids.generation(appended.whole().cursor()));
         return appended;
+    }
+
+    static Acknowledgement acknowledgementIn(HttpResponse<byte[]> response) {
+        return TidemarkException.parsing(
+                "the server's answer isn't an acknowledgement",
+                () -> Acknowledgement.of(JsonFields.of(response.body())));
     }
 
     /** Returns the owner to send to; null for the client's URL. Starts the check of a newly named owner. */

@@ -1,15 +1,33 @@
 package dev.tidemark.client;
 
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The token of a client: none, a fixed one, or one from a source that is asked again after a refusal. Thread-safe. */
+/** The token of a client: none, a fixed one, or one from a supplier. docs/security.md has the life cycle of a supplier's tokens. Thread-safe. */
 final class Credentials {
     static final String TOKEN = "[\\x21-\\x7e]+";
+    static final long EXPIRED_PAUSE_MS = 1_000;
+
+    /** The form of RFC 6750. A token of another form is still sent, because a tokens file can have the hash of any text. */
+    private static final String USUAL_TOKEN = "[\\w.~+/-]+=*";
+
+    private static final Pattern NOT_EXPIRED = Pattern.compile("the token isn't valid: (?!.*expired)");
+    private static final int EXPIRED_TRIES_MAX = 30;
+    /** Least time between two calls of a supplier whose token is valid, but lacks a right. */
+    private static final long RECHECK_MS_MIN = 1_000;
 
     private final @Nullable Supplier<String> source;
+    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+    private volatile boolean hasWorked;
+
+    // written under this lock
     private volatile @Nullable String token;
+    private long nextRecheckNs = System.nanoTime();
 
     /** @param token null if there is none, or if the source supplies it */
     Credentials(@Nullable String token, @Nullable Supplier<String> source) {
@@ -24,10 +42,8 @@ final class Credentials {
     /** The token to send; null for none. */
     @Nullable
     String current() {
-        if (token == null && source != null) {
-            renew(null);
-        }
-        return token;
+        String kept = token;
+        return kept == null && source != null ? after(null) : kept;
     }
 
     /**
@@ -35,9 +51,67 @@ final class Credentials {
      *
      * @throws TidemarkException if the source fails
      */
-    synchronized void renew(@Nullable String refused) {
-        if (source != null && Objects.equals(token, refused)) {
+    synchronized @Nullable String after(@Nullable String refused) {
+        if (source != null && (token == null || token.equals(refused))) {
             token = ask(source);
+        }
+        return token;
+    }
+
+    /** Looks for a token with more rights than a valid one. True if {@link #current} is another token now. */
+    synchronized boolean hasOtherThan(@Nullable String lacking) {
+        if (source == null) {
+            return false;
+        }
+        if (Objects.equals(token, lacking)) {
+            if (System.nanoTime() - nextRecheckNs < 0) {
+                return false;
+            }
+            nextRecheckNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RECHECK_MS_MIN);
+        }
+        try {
+            return !Objects.equals(after(lacking), lacking);
+        } catch (TidemarkException noToken) {
+            return false;
+        }
+    }
+
+    /** Drops the token, and reports that to the listeners. */
+    void drop() {
+        synchronized (this) {
+            token = null;
+        }
+        listeners.forEach(Runnable::run);
+    }
+
+    /** Adds a listener for {@link #drop}, and returns the task that removes it. */
+    Runnable whenDropped(Runnable listener) {
+        listeners.add(listener);
+        return () -> listeners.remove(listener);
+    }
+
+    void noteAccepted() {
+        if (!hasWorked) {
+            hasWorked = true;
+        }
+    }
+
+    /**
+     * True if a follower or worker tries again after a 401, although it has renewed its token. A login library may renew an expired token a moment late.
+     *
+     * @param refusals number of 401s in a row, with this one
+     */
+    boolean waitsOut(TidemarkException refusal, int refusals) {
+        return source != null
+                && hasWorked
+                && refusals <= EXPIRED_TRIES_MAX
+                && !NOT_EXPIRED.matcher(refusal.detail()).lookingAt();
+    }
+
+    /** Throws the supplier's failure if a token that the server has refused has the form of none, as an error page has. */
+    void checkRefused(@Nullable String refused) {
+        if (source != null && refused != null && !refused.matches(USUAL_TOKEN)) {
+            throw noToken();
         }
     }
 
@@ -48,13 +122,17 @@ final class Credentials {
         } catch (RuntimeException e) {
             throw TidemarkException.of(TidemarkException.NO_TOKEN, "can't get a token: " + Reasons.of(e), true, e);
         }
-        if (fresh == null || !fresh.matches(TOKEN)) {
-            throw TidemarkException.of(
-                    TidemarkException.NO_TOKEN,
-                    "the supplied token is empty, or has characters that no token has",
-                    false,
-                    null);
+        if (fresh == null || !fresh.matches(TOKEN) || fresh.startsWith("<")) {
+            throw noToken();
         }
         return fresh;
+    }
+
+    private static TidemarkException noToken() {
+        return TidemarkException.of(
+                TidemarkException.NO_TOKEN,
+                "the supplied token is empty, or has characters that no token has",
+                true,
+                null);
     }
 }

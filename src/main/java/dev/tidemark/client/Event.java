@@ -57,7 +57,7 @@ public final class Event {
         JsonFields fields = JsonFields.of(object);
         Map<String, String> all = new LinkedHashMap<>();
         fields.names().forEach(name -> all.put(name, fields.text(name, "")));
-        return Collections.unmodifiableMap(all);
+        return new EventHeaders(all);
     }
 
     private static String required(JsonFields fields, String name) {
@@ -118,7 +118,7 @@ public final class Event {
         return contentType;
     }
 
-    /** The event's headers, with names in lower case; empty if it has none. Immutable. */
+    /** The event's headers, with names in lower case; empty if it has none. Lookups ignore case. Immutable. */
     public Map<String, String> headers() {
         return headers;
     }

@@ -32,13 +32,19 @@ final class FollowConnection {
 
     private final Http http;
     private final BooleanSupplier isClosed;
+    private final BooleanSupplier awaitsStream;
     private volatile @Nullable ResponseStream responseStream;
+    /** The connection that was cut, so that the next one shows another token. */
+    private volatile @Nullable ResponseStream outdated;
+
     /** The number of 401s since the server last accepted a token. */
     private int refusals;
     /** The token of the current connection. */
     private @Nullable String token;
 
-    FollowConnection(Http http, BooleanSupplier isClosed) {
+    /** @param awaitsStream true while the subscription would wait for a stream that doesn't exist */
+    FollowConnection(Http http, BooleanSupplier isClosed, BooleanSupplier awaitsStream) {
+        this.awaitsStream = awaitsStream;
         this.http = http;
         this.isClosed = isClosed;
     }
@@ -64,6 +70,26 @@ final class FollowConnection {
         if (isClosed.getAsBoolean()) {
             return null;
         }
+
+        Runnable stopListening = http.credentials.whenDropped(() -> outdate(response));
+        try {
+            return connect(request, response, receiver);
+        } finally {
+            stopListening.run();
+        }
+    }
+
+    private void outdate(ResponseStream response) {
+        outdated = response;
+        response.close();
+    }
+
+    private boolean isCut(ResponseStream response) {
+        return isClosed.getAsBoolean() || response.equals(outdated);
+    }
+
+    private @Nullable TidemarkException connect(HttpRequest.Builder request, ResponseStream response, Receiver receiver)
+            throws Exception {
         try {
             token = http.credentials.current();
         } catch (TidemarkException e) {
@@ -73,6 +99,9 @@ final class FollowConnection {
         var exchange = http.follow(client, token, request, response);
         try {
             TidemarkException why = listen(client, request.build().uri(), response, receiver);
+            if (response.equals(outdated)) {
+                return null;
+            }
             if (why != null && why.type().equals(TidemarkException.CONNECTION_DEAD)) {
                 http.renew(client);
             }
@@ -95,12 +124,15 @@ final class FollowConnection {
             return unlessFinal(refused);
         }
         ServerSentEvents messages = new ServerSentEvents(response, MESSAGE_BYTES_MAX);
-        while (!isClosed.getAsBoolean()) {
+        while (!isCut(response)) {
             ServerSentEvents.Message message;
             try {
                 message = messages.next();
             } catch (IOException e) {
                 return broken(client, e);
+            }
+            if (response.equals(outdated)) {
+                return null;
             }
             if (message == null) {
                 String what = "the connection to " + http + " was ended";
@@ -112,7 +144,10 @@ final class FollowConnection {
             if (error != null) {
                 return unlessFinal(error);
             }
-            refusals = 0;
+            if (!message.type().equals("error")) {
+                refusals = 0;
+                http.credentials.noteAccepted();
+            }
         }
         return null;
     }
@@ -144,19 +179,33 @@ final class FollowConnection {
 
     /** Returns the error if a retry may help, and otherwise throws it. Renews a refused token first. */
     private TidemarkException unlessFinal(TidemarkException error) {
-        if (error.status() == 401 && http.credentials.isRenewable() && refusals++ < RENEWALS_MAX) {
+        Credentials credentials = http.credentials;
+        if (error.status() == 401 && credentials.isRenewable()) {
             try {
-                http.credentials.renew(token);
-                return error;
+                var unused = credentials.after(token);
+                credentials.checkRefused(token);
             } catch (TidemarkException noToken) {
                 refusals = 0;
-                return unlessFinal(noToken);
+                return noToken;
+            }
+            if (++refusals <= RENEWALS_MAX) {
+                return error;
+            }
+            if (credentials.waitsOut(error, refusals)) {
+                return error.pausing(Credentials.EXPIRED_PAUSE_MS);
             }
         }
-        if (isTransient(error)) {
+        if (isTransient(error) || (refusals++ == 0 && mayGainRight(error, awaitsStream.getAsBoolean()))) {
             return error;
         }
         throw error;
+    }
+
+    /** True if the current connection's token lacks a right, and there is another token. A stream that the token may not read gets 404 instead of a wait. */
+    boolean mayGainRight(TidemarkException refusal, boolean waits) {
+        return refusal.isTidemarks()
+                && (refusal.status() == 403 || (refusal.status() == 404 && waits))
+                && http.credentials.hasOtherThan(token);
     }
 
     static boolean isTransient(TidemarkException error) {

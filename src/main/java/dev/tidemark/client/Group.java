@@ -352,4 +352,8 @@ public final class Group {
     public String toString() {
         return "group '" + name + "' of stream '" + stream + "'";
     }
+
+    Credentials credentials() {
+        return http.credentials;
+    }
 }

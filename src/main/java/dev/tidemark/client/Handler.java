@@ -20,6 +20,9 @@ public interface Handler {
      * <p>An exception releases the event, which is delivered again after a growing delay. The exception's message becomes the event's {@link
      * PendingEvent#lastFailure}. A {@link Rejection} makes the event a dead letter at once. A {@link Postponement} schedules the event for later, and isn't a
      * failure.
+     *
+     * <p>An {@link Error} counts as an exception, and {@link #failed} gets it as the cause of an {@code ExecutionException}. Only a {@link VirtualMachineError}
+     * other than a stack overflow ends the worker.
      */
     void handle(Event event) throws Exception;
 

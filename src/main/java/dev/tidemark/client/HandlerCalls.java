@@ -43,14 +43,29 @@ final class HandlerCalls {
                         && frame.getMethodName().equals("exit"));
     }
 
+    /** Calls the handler. An error that concerns only this event, such as a failed assertion, becomes an exception. */
+    private void call(Event event) throws Exception {
+        try {
+            handler.handle(event);
+        } catch (Error e) {
+            if (e instanceof VirtualMachineError && !(e instanceof StackOverflowError)) {
+                throw e;
+            }
+            throw new ExecutionException(e);
+        } finally {
+            // A handler's interrupt flag would fail the worker's next request.
+            boolean unused = Thread.interrupted();
+        }
+    }
+
     /** Calls the handler. Throws the handler's exception, or {@link TimeoutException} at the time limit. */
     void handle(Event event) throws Exception {
         if (limit == null) {
-            handler.handle(event);
+            call(event);
             return;
         }
         FutureTask<Event> call = new FutureTask<>(() -> {
-            handler.handle(event);
+            call(event);
             return event;
         });
         Thread thread = start(call);

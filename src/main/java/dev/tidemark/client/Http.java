@@ -374,8 +374,11 @@ final class Http {
                 .filter(location -> status / 100 == 3)
                 .map(location -> ", a redirect to " + Reasons.plain(UserInfo.removed(location)))
                 .orElse("");
+        String advice = status == 404 && address.getRawPath().contains("%2F")
+                ? "; a proxy must accept %2F, which stands for a name's '/'"
+                : "";
         TidemarkException refusal =
-                TidemarkException.ofResponse(status, retryAfterMs(headers), body, redirect + throughProxy());
+                TidemarkException.ofResponse(status, retryAfterMs(headers), body, redirect + throughProxy() + advice);
         if (refusal.isTidemarks()) {
             // An older server's 404 for a route is no response of that route.
             if (status != 404 || refusal.detail().startsWith("there is no stream")) {
@@ -406,24 +409,54 @@ final class Http {
         HttpResponse<T> with(@Nullable String token) throws IOException, InterruptedException;
     }
 
-    /** Sends a request, and once more if its token is refused and can be renewed. */
+    /** Sends a request, and once more if its token is refused or lacks a right, and there is another. */
     private <T> HttpResponse<T> send(Exchange<T> exchange, boolean renews) {
         try {
             String token = credentials.current();
             HttpResponse<T> response = exchange.with(token);
-            if (response.statusCode() != 401 || !renews) {
+            boolean isRefused = response.statusCode() == 401;
+            if (!isRefused && (response.statusCode() / 100 == 2 || isProblem(response))) {
+                credentials.noteAccepted();
+            }
+            // After a proxy's 403, the request may have been stored.
+            if (!renews
+                    || !(isRefused
+                            || (response.statusCode() == 403
+                                    && isProblem(response)
+                                    && credentials.hasOtherThan(token)))) {
                 return response;
             }
             if (response.body() instanceof InputStream unread) {
                 unread.close();
             }
-            credentials.renew(token);
-            return exchange.with(credentials.current());
+            String next = isRefused ? credentials.after(token) : credentials.current();
+            return checked(exchange.with(next), next);
         } catch (IOException e) {
             throw lost(e);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
+    }
+
+    private static boolean isProblem(HttpResponse<?> response) {
+        return response.headers().firstValue("Content-Type").orElse("").startsWith("application/problem+json");
+    }
+
+    /** Returns the response to a renewed token, unless it shows that the supplier has returned no token. */
+    private <T> HttpResponse<T> checked(HttpResponse<T> response, @Nullable String token) {
+        if (response.statusCode() / 100 == 2) {
+            credentials.noteAccepted();
+        } else if (response.statusCode() == 401) {
+            try {
+                credentials.checkRefused(token);
+            } catch (TidemarkException noToken) {
+                if (response.body() instanceof InputStream unread) {
+                    close(unread);
+                }
+                throw noToken;
+            }
+        }
+        return response;
     }
 
     /**

@@ -111,11 +111,14 @@ public final class NewEvent {
 
     /** Writes the rest of an envelope's line, after the brace and any members that the caller has written. */
     void writeMembers(ByteArrayOutputStream out) {
-        boolean inline = contentType.equals(JSON) && !hasLineBreak() && JsonFields.isOneValue(payload);
+        // A signature also covers white space around the value, which "data" would drop.
+        boolean inline = contentType.equals(JSON)
+                && !hasLineBreak()
+                && JsonFields.isOneValue(payload)
+                && payload[0] > ' '
+                && payload[payload.length - 1] > ' ';
         if (!headers.isEmpty()) {
             out.writeBytes(("\"headers\":" + JsonText.write(headers) + ",").getBytes(StandardCharsets.UTF_8));
-            // A signature also covers white space around the value, which "data" would drop.
-            inline = inline && payload[0] > ' ' && payload[payload.length - 1] > ' ';
         }
         if (inline) {
             ascii(out, "\"data\":");

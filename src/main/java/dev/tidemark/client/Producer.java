@@ -147,6 +147,27 @@ public final class Producer {
         return queue.await(AppendCall.of(events, expect));
     }
 
+    /** Appends one event, as {@link #appendWithKey(String, List)} does. */
+    public Appended appendWithKey(String idempotencyKey, NewEvent event) {
+        return appendWithKey(idempotencyKey, List.of(event));
+    }
+
+    /**
+     * Appends as {@link #append(List)}, unless the stream has stored an append with this key within 15 minutes, from any process. The acknowledgement is then
+     * that of a {@link Appended#duplicate}, and other events get 409. The call takes no number of this producer, and leaves it in no doubt: after a failure,
+     * repeat the call.
+     *
+     * @param idempotencyKey 1 to 255 printable ASCII characters
+     */
+    public Appended appendWithKey(String idempotencyKey, List<NewEvent> events) {
+        return queue.await(AppendCall.of(events, Expect.anything()).withKey(idempotencyKey));
+    }
+
+    /** Appends as {@link #append(String, byte[], Expect)}, with a key as for {@link #appendWithKey(String, List)}. */
+    public Appended appendWithKey(String idempotencyKey, String contentType, byte[] body, Expect expect) {
+        return queue.await(AppendCall.ofBody(contentType, body, expect).withKey(idempotencyKey));
+    }
+
     /**
      * Finishes the stream for good: it accepts no more events, and its subscribers and workers end. Later appends fail with status 409. If the stream is
      * finished already, it keeps its reason, and the acknowledgement is that of a {@link Appended#duplicate}.

@@ -137,6 +137,10 @@ final class ProducerState {
                     return batch.last().hasOutcome();
                 }
             }
+            if (batch.first.key != null) {
+                storeWithKey(batch.first, batch.first.key);
+                return true;
+            }
             acknowledgement = sendPastALoss(batch, shared);
         } catch (TidemarkException e) {
             // The user of a named producer may count on its numbers.
@@ -153,6 +157,27 @@ final class ProducerState {
         }
         batch.first.warning = acknowledged(batch, acknowledgement);
         return true;
+    }
+
+    /** Sends a call under its idempotency key, and sets its outcome. The key picks the stripe or member, so the server routes it. */
+    private void storeWithKey(AppendCall call, String key) {
+        Http home = resources.nodes.home;
+        HttpRequest.Builder request = home.request(lifetimes, "streams", stream, "events")
+                .header("Content-Type", call.contentType)
+                .header("Idempotency-Key", key)
+                .POST(new BytesBody(call.body));
+        try {
+            Acknowledgement stored = resources.retryPolicy.append(
+                    call.body.length,
+                    false,
+                    within -> generation.send(
+                            call.expect,
+                            expect -> AppendRouter.acknowledgementIn(home.call(expect.on(request), within))));
+            call.warning = warningsOf(stored);
+            call.appended = stored.whole();
+        } catch (TidemarkException e) {
+            call.fail(e);
+        }
     }
 
     private void fail(AppendBatch batch, TidemarkException why, long beganNs) {
@@ -275,6 +300,12 @@ final class ProducerState {
             // If the finish is that of an earlier request, the server hasn't counted this one.
             nextEpoch();
         }
+        Runnable warnings = warningsOf(acknowledgement);
+        batch.stored(acknowledgement);
+        return warnings;
+    }
+
+    private @Nullable Runnable warningsOf(Acknowledgement acknowledgement) {
         List<String> warnings = new ArrayList<>();
         generation.acknowledged(acknowledgement.whole(), warnings::add);
         String hint = acknowledgement.hint();
@@ -282,7 +313,6 @@ final class ProducerState {
             warnedOfLifetime = true;
             warnings.add(hint);
         }
-        batch.stored(acknowledgement);
         Consumer<String> receiver = warn;
         return warnings.isEmpty() ? null : () -> warnings.forEach(receiver);
     }
@@ -298,7 +328,9 @@ final class ProducerState {
     /** Records the failure that this thread's call gets. Each caller of a joined append may then resend or abandon it, as if the append were its own. */
     TidemarkException reportedToCaller(AppendCall call, TidemarkException failure) {
         forgetCaller();
-        if (failure.stored() == Stored.UNKNOWN && !failure.type().equals(TidemarkException.RECREATED)) {
+        if (failure.stored() == Stored.UNKNOWN
+                && call.key == null
+                && !failure.type().equals(TidemarkException.RECREATED)) {
             hadUnsettled = true;
             unsettled.put(Thread.currentThread(), call);
         }

@@ -147,6 +147,12 @@ final class SendBuffer {
 
     /** Waits for a producer's calls so far, or for those of all producers if {@code producer} is null. Then throws any failure that the program hasn't seen. */
     void flush(@Nullable Producer producer) {
+        await(producer);
+        unseen.raise(producer);
+    }
+
+    /** Like {@link #flush}, but leaves the failures unseen. */
+    void await(@Nullable Producer producer) {
         try {
             for (Entry entry : openOf(producer)) {
                 notifyUntil(entry.future, Long.MAX_VALUE);
@@ -155,7 +161,6 @@ final class SendBuffer {
         } catch (InterruptedException e) {
             throw Http.interrupted(e).with(Stored.UNKNOWN, "");
         }
-        unseen.raise(producer);
     }
 
     void close() {

@@ -225,7 +225,7 @@ final class SharedRequests {
                     .body();
             size.carried(bytes, time.nowNs() - beganNs);
             List<Outcome> outcomes = JsonFields.of(response).objects("streams").stream()
-                    .map(SharedRequests::outcome)
+                    .map(this::outcome)
                     .toList();
             if (outcomes.size() != parts.size()) {
                 throw new JsonFields.Malformed("not one outcome for each part");
@@ -267,14 +267,15 @@ final class SharedRequests {
                 .POST(new BytesBody(body.array()));
     }
 
-    private static Outcome outcome(JsonFields fields) {
+    private Outcome outcome(JsonFields fields) {
         byte[] problem = fields.raw("problem");
         if (problem == null) {
             return new Acknowledged(Acknowledgement.of(fields));
         }
         TidemarkException why =
                 TidemarkException.ofResponse((int) JsonFields.of(problem).number("status", 0), 0, problem);
-        return why.retryable() || why.status() == 401 ? new Unsettled(Doubt.of(why)) : new Refused(why);
+        boolean mayRenew = why.status() == 401 || (why.status() == 403 && http.credentials.isRenewable());
+        return why.retryable() || mayRenew ? new Unsettled(Doubt.of(why)) : new Refused(why);
     }
 
     private static List<Outcome> unsettled(List<Part> parts, Doubt doubt) {

@@ -55,7 +55,7 @@ public final class Subscription implements AutoCloseable {
         this.stream = stream;
         this.from = from;
         this.subscriber = subscriber;
-        connection = new FollowConnection(http, this::closed);
+        connection = new FollowConnection(http, this::closed, this::awaitsStream);
     }
 
     static Backoff newBackoff() {
@@ -141,7 +141,17 @@ public final class Subscription implements AutoCloseable {
     }
 
     long pauseMs(TidemarkException why) {
-        return why.retryAfterMs() + backoff.nextMs();
+        return pauseMs(why, backoff);
+    }
+
+    /** The tries with an expired token are counted, so their pause doesn't grow. */
+    static long pauseMs(TidemarkException why, Backoff backoff) {
+        return why.retryAfterMs() + (why.status() == 401 && why.retryAfterMs() > 0 ? 0 : backoff.nextMs());
+    }
+
+    /** True while this subscription would wait for a stream that doesn't exist. */
+    boolean awaitsStream() {
+        return cursor.isEmpty() && query().containsKey("wait");
     }
 
     void disconnected(TidemarkException why, long waitMs) throws Exception {

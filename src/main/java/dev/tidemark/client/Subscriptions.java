@@ -51,6 +51,7 @@ public final class Subscriptions implements AutoCloseable {
         final Follow from;
         final Subscription subscription;
         volatile boolean isAsked;
+        boolean hasTriedOtherToken;
         volatile long dueNs = System.nanoTime();
 
         Member(String name, Follow from, Subscription subscription) {
@@ -66,7 +67,7 @@ public final class Subscriptions implements AutoCloseable {
 
     Subscriptions(Http http) {
         this.http = http;
-        connection = new FollowConnection(http, this::closed);
+        connection = new FollowConnection(http, this::closed, () -> false);
     }
 
     void start() {
@@ -185,7 +186,7 @@ public final class Subscriptions implements AutoCloseable {
         try {
             TidemarkException why = connection.once(request, keenest.silenceMsMax(http.rules), this::receive);
             if (over.complete(null) && why != null) {
-                long waitMs = why.retryAfterMs() + backoff.nextMs();
+                long waitMs = Subscription.pauseMs(why, backoff);
                 long untilNs = System.nanoTime() + waitMs * 1_000_000;
                 List.copyOf(listening.values()).forEach(member -> pause(member, why, waitMs, untilNs));
             }
@@ -229,13 +230,20 @@ public final class Subscriptions implements AutoCloseable {
             if (type.equals("finished")) {
                 end(member, null);
             }
-        } else if (FollowConnection.isTransient(error)) {
+        } else if (FollowConnection.isTransient(error) || triesOtherToken(member, error)) {
             long waitMs = member.subscription.pauseMs(error);
             pause(member, error, waitMs, System.nanoTime() + waitMs * 1_000_000);
         } else {
             end(member, error);
         }
         return null;
+    }
+
+    private boolean triesOtherToken(Member member, TidemarkException refusal) {
+        boolean tries =
+                !member.hasTriedOtherToken && connection.mayGainRight(refusal, member.subscription.awaitsStream());
+        member.hasTriedOtherToken |= tries;
+        return tries;
     }
 
     private static @Nullable Void deliver(Subscription to, String type, JsonFields fields, byte[] json)

@@ -125,8 +125,8 @@ public final class TidemarkClient implements AutoCloseable {
         }
 
         /**
-         * Sets a supplier of tokens that expire. The supplier is called before the first request and after each 401, by one thread at a time. Calls,
-         * subscriptions and workers then continue, unless the new token is refused too. If the supplier throws, the call is retried.
+         * Sets a supplier of tokens that expire. The supplier is called by one thread at a time: before the first request, after each 401, at most once a
+         * second after a 403, and after {@link TidemarkClient#renewToken}. If it throws, or returns something that is no token, the call is retried.
          */
         public Builder token(Supplier<String> tokens) {
             this.tokens = Objects.requireNonNull(tokens);
@@ -234,6 +234,20 @@ public final class TidemarkClient implements AutoCloseable {
         TidemarkClient build(Time time) {
             return new TidemarkClient(this, time);
         }
+    }
+
+    /**
+     * Drops the supplier's token, and moves subscriptions and workers to the next one. Call this when the user or the user's rights have changed. It first
+     * waits for earlier calls of {@link Producer#send}, which keep the earlier token.
+     *
+     * @throws IllegalStateException if the client has no {@link Builder#token(Supplier) supplier}
+     */
+    public void renewToken() {
+        if (!http.credentials.isRenewable()) {
+            throw new IllegalStateException("renewToken needs a client with a supplier of tokens");
+        }
+        resources.buffer.await(null);
+        http.credentials.drop();
     }
 
     // ---- writing

@@ -170,6 +170,11 @@ public final class TidemarkException extends RuntimeException {
         return new TidemarkException(status, type, detail, true, stored, retryAfterMs, fields, null);
     }
 
+    /** Returns a copy of this failure that asks for a pause. */
+    TidemarkException pausing(long ms) {
+        return new TidemarkException(status, type, detail, retryable, stored, ms, fields, null);
+    }
+
     /** True if no response came in time. */
     boolean isTimeout() {
         return getCause() instanceof TidemarkException inner

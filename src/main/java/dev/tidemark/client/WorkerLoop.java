@@ -252,6 +252,7 @@ final class WorkerLoop {
         if (isClosed()) {
             throw new Closed();
         }
+        Runnable stopListening = group.credentials().whenDropped(() -> response.completeExceptionally(new Renewed()));
         Future<?> request = Nodes.inBackground(() -> {
             try {
                 Group.Taken taken = group.take(consumer, options.max, wait);
@@ -266,6 +267,10 @@ final class WorkerLoop {
         try {
             return response.get();
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof Renewed renewed) {
+                boolean unused = request.cancel(true);
+                throw renewed;
+            }
             throw e.getCause() instanceof TidemarkException failure ? failure : new IllegalStateException(e.getCause());
         } catch (CancellationException e) {
             lateTake = request;
@@ -273,6 +278,8 @@ final class WorkerLoop {
         } catch (InterruptedException e) {
             boolean unused = request.cancel(true);
             throw Http.interrupted(e);
+        } finally {
+            stopListening.run();
         }
     }
 
@@ -318,6 +325,7 @@ final class WorkerLoop {
     /** Makes a call until it succeeds, or fails for good. */
     private <T> T retry(Supplier<T> call) throws Exception {
         Backoff backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS, new SplittableRandom());
+        int refusals = 0;
         while (true) {
             if (!connected && isClosed()) {
                 throw new Closed();
@@ -330,11 +338,16 @@ final class WorkerLoop {
                     handler.connected();
                 }
                 return result;
+            } catch (Renewed again) {
+                refusals = 0;
             } catch (TidemarkException e) {
-                if (!isTransient(e)) {
+                if (isTransient(e)) {
+                    pause(e, Math.min(e.retryAfterMs(), LONGEST_PAUSE_MS) + backoff.nextMs());
+                } else if (e.status() == 401 && group.credentials().waitsOut(e, ++refusals)) {
+                    pause(e, Credentials.EXPIRED_PAUSE_MS);
+                } else {
                     throw e;
                 }
-                pause(e, Math.min(e.retryAfterMs(), LONGEST_PAUSE_MS) + backoff.nextMs());
             }
         }
     }
@@ -436,6 +449,15 @@ final class WorkerLoop {
         List<String> ids = events.open();
         if (!ids.isEmpty()) {
             events.drop(group.extend(consumer, ids).ignored());
+        }
+    }
+
+    /** Thrown to end a waiting take, so that the next one shows another token. */
+    private static final class Renewed extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        Renewed() {
+            super(null, null, false, false);
         }
     }
 

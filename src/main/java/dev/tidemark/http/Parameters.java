@@ -161,7 +161,7 @@ public final class Parameters {
     /** The filter; null if there is none. */
     public @Nullable Filter filter() {
         String text = text("filter");
-        return text == null ? null : Filter.parse(text);
+        return text == null ? null : Filter.parseNew(text);
     }
 
     public View view() {

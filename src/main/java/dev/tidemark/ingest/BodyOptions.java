@@ -53,7 +53,8 @@ public record BodyOptions(
                             + "' isn't in the setting http.event_headers; add it there, or send envelopes");
                 }
                 List<String> sent = name.equals(Headers.SENDER) ? List.of() : headers.getAll(name);
-                byte[] value = String.join(", ", sent).getBytes(StandardCharsets.ISO_8859_1);
+                // HTTP allows a tab wherever it allows a space.
+                byte[] value = String.join(", ", sent).replace('\t', ' ').getBytes(StandardCharsets.ISO_8859_1);
                 if (!ByteScan.isUtf8(value, 0, value.length)) {
                     throw Problem.badRequest("the header '" + name + "' isn't UTF-8");
                 }
@@ -63,6 +64,7 @@ public record BodyOptions(
             throw BodyReading.storedNothing(e.with("parameter", "headers"));
         }
         kept.keySet().removeIf(name -> !name.equals(Headers.SENDER) && !headers.contains(name));
+        TraceState.shorten(kept);
         return kept;
     }
 }

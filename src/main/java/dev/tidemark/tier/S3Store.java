@@ -1,5 +1,6 @@
 package dev.tidemark.tier;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.runtime.BlockingCalls;
 import dev.tidemark.runtime.Clock;
 import java.io.FilterInputStream;
@@ -74,10 +75,12 @@ final class S3Store implements ObjectStore {
     private static final int LISTED_MAX = 1_000;
 
     /**
-     * One client for each service. Clients are shared, because each has its own threads and credentials, and a node
+     * One client for each service and socket timeout. Clients are shared, because each has its own threads and credentials, and a node
      * opens stores whenever it gets a shard.
      */
     private static final Map<String, S3Client> CLIENTS = new ConcurrentHashMap<>();
+
+    private static final Map<String, DefaultCredentialsProvider> LOGINS = new ConcurrentHashMap<>();
 
     /**
      * The buckets that keep versions: their last deletion only added a delete marker. Shared by all stores of the
@@ -101,25 +104,33 @@ final class S3Store implements ObjectStore {
     @Override
     public void prepare() {
         try {
-            var unused = client();
+            var unused = client(silenceMax);
+            URGENT_LIMITS.forEach(this::client);
         } catch (RuntimeException metAgainByTheFirstRequest) {
             // The first request fails in the same way, and reports the cause.
         }
     }
 
-    private S3Client client() {
+    /** @param silence the SDK's own time limits don't end the read of a response's body, so each limit needs a client with that socket timeout */
+    @CanIgnoreReturnValue
+    private S3Client client(Duration silence) {
         BlockingCalls.check();
+        String service = url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + url.ca();
         return CLIENTS.computeIfAbsent(
-                url.region() + " " + url.endpoint() + " " + url.pathStyle() + " " + url.ca() + " " + silenceMax,
-                service -> newClient());
+                service + " " + silence,
+                key -> newClient(
+                        silence,
+                        LOGINS.computeIfAbsent(
+                                service,
+                                same -> DefaultCredentialsProvider.builder().build())));
     }
 
-    private S3Client newClient() {
+    private S3Client newClient(Duration silence, DefaultCredentialsProvider login) {
         System.getProperties().putIfAbsent(KEPT_CONNECTIONS, Integer.toString(2 * ParallelRequests.THREADS));
         S3ClientBuilder builder = S3Client.builder()
                 .region(region())
-                .httpClient(new SilenceLimit(newHttpClient(), silenceMax, Clock.system()))
-                .credentialsProvider(DefaultCredentialsProvider.builder().build())
+                .httpClient(new SilenceLimit(newHttpClient(silence), silence, Clock.system()))
+                .credentialsProvider(login)
                 // Stores other than S3 itself refuse the newer checksums. All accept Content-MD5.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
@@ -131,9 +142,9 @@ final class S3Store implements ObjectStore {
         return builder.build();
     }
 
-    private SdkHttpClient newHttpClient() {
+    private SdkHttpClient newHttpClient(Duration silence) {
         UrlConnectionHttpClient.Builder http =
-                UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(silenceMax);
+                UrlConnectionHttpClient.builder().connectionTimeout(CONNECT_MAX).socketTimeout(silence);
         if (url.ca() != null) {
             try {
                 TrustManager[] trust = TrustedCertificates.trusting(url.ca());
@@ -169,7 +180,7 @@ final class S3Store implements ObjectStore {
 
     private <T> T call(String what, Function<S3Client, T> call) throws IOException {
         try {
-            return call.apply(client());
+            return call.apply(client(silenceMax));
         } catch (S3Exception e) {
             String request = url + " refuses to " + what;
             String response = (e.statusCode() + " " + code(e)).trim();
@@ -186,7 +197,7 @@ final class S3Store implements ObjectStore {
             for (Duration limit : name.startsWith(TierOwner.OWNERS) ? URGENT_LIMITS : List.<Duration>of()) {
                 try {
                     return call.apply(
-                            client,
+                            client(limit),
                             AwsRequestOverrideConfiguration.builder()
                                     .apiCallTimeout(limit)
                                     .build());

@@ -4,15 +4,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.support.RunningServer;
 import dev.tidemark.support.build.Smoke;
 import dev.tidemark.support.client.Api;
 import java.io.IOException;
+import java.net.http.HttpRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,5 +107,62 @@ class HeadersOptionIT {
         Path seen = dir.resolve("seen");
         run("", "consume jobs g -- sh -c", "echo \"${EVENT_HEADERS-none}\" >> \"$0\"", seen.toString());
         assertEquals(List.of("{\"k\":\"v\"}", "none"), Files.readAllLines(seen));
+    }
+
+    @Test
+    void theSummaryTellsARefusedEnvelopeFromALineThatIsNotJson() {
+        String summary = run("{\"headers\":{\"attempt\":2},\"data\":2}\nno json\n", "append refused --envelopes");
+        assertTrue(
+                summary.endsWith(
+                        "; 1 line isn't JSON and is stored as text; 1 line is refused as it is, and is stored as text\n"),
+                summary);
+    }
+
+    @Test
+    void aHeaderCannotBeComparedWithANumberOrABoolean() {
+        run("1\n", "append ranked --header priority=5");
+        for (String filter :
+                List.of("header(\"priority\")>2", "true==header(\"priority\")", "@.a||header(\"priority\")!=5")) {
+            assertRefused("number(header(", "", "read ranked --filter " + filter);
+            assertRefused("number(header(", "", "consume ranked urgent --until-done --set filter=" + filter);
+        }
+        assertEquals(
+                "1\n",
+                run(
+                        "",
+                        "consume ranked urgent --until-done --output data --set filter=number(header(\"priority\"))>2"));
+    }
+
+    @Test
+    void aLookupInJavaIgnoresCase() {
+        run("1\n", "append cased --header correlationId=7");
+        Map<String, String> headers =
+                TidemarkClient.at(SERVER.url()).tail("cased", 1).events().get(0).headers();
+        assertEquals(Map.of("correlationid", "7"), headers);
+        assertEquals("7", headers.get("correlationId"));
+        assertTrue(headers.containsKey("CORRELATIONID"));
+    }
+
+    @Test
+    void aTraceStateLosesTabsAndTheMembersThatDoNotFit() {
+        String member = "=" + "x".repeat(98);
+        String many = IntStream.range(10, 42)
+                .mapToObj(n -> "k" + n + member + (n == 11 ? "y".repeat(1_000) : ""))
+                .collect(Collectors.joining(","));
+        for (String sent : List.of("a=1,\tb=2", many)) {
+            var request = SERVER.api()
+                    .request(Api.stream("traced") + "/events?headers=tracestate")
+                    .header("tracestate", sent);
+            assertEquals(
+                    201,
+                    SERVER.api()
+                            .send(request.POST(HttpRequest.BodyPublishers.ofString("1")))
+                            .status());
+        }
+        assertEquals(
+                List.of("a=1, b=2", "k10" + member + ",k12" + member + ",k13" + member + ",k14" + member),
+                TidemarkClient.at(SERVER.url()).tail("traced", 2).events().stream()
+                        .map(event -> event.headers().get("tracestate"))
+                        .toList());
     }
 }

@@ -79,11 +79,37 @@ class FailingJobsIT {
     void onlyTheEventThatEndsAWorkerCounts() {
         GroupCaller group = filled("fatal", 3, ONE_TRY);
         Worker worker = tidemark.consume("fatal", "g", BATCH, event -> {
-            throw new StackOverflowError();
+            throw new OutOfMemoryError();
         });
         assertThrows(CompletionException.class, worker.done()::join);
         assertEquals(List.of(0, 2, 1), group.counts());
-        assertEquals(List.of("java.lang.StackOverflowError"), lastFailures("fatal"));
+        assertEquals(List.of("java.lang.OutOfMemoryError"), lastFailures("fatal"));
+    }
+
+    @Test
+    void anErrorOfOneJobOrAnInterruptFlagFailsOnlyThatDelivery() {
+        for (Consume options : List.of(BATCH, BATCH.timeout(Duration.ofHours(1)))) {
+            String stream = "errors-" + seen.size();
+            GroupCaller group = filled(stream, 5, ONE_TRY);
+            tidemark.consume(stream, "g", options, event -> {
+                        seen.add(event.text());
+                        switch (event.text()) {
+                            case "0" -> throw new StackOverflowError();
+                            case "1" -> throw new AssertionError("wrong");
+                            case "2" -> {
+                                Thread.currentThread().interrupt();
+                                throw new IOException("interrupted");
+                            }
+                            default -> Thread.currentThread().interrupt();
+                        }
+                    })
+                    .done()
+                    .join();
+            assertEquals(List.of(2, 0, 3), group.counts());
+            assertEquals(
+                    List.of("java.lang.StackOverflowError", "java.lang.AssertionError: wrong", "interrupted"),
+                    lastFailures(stream));
+        }
     }
 
     @Test

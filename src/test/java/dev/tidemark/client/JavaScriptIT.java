@@ -46,6 +46,9 @@ class JavaScriptIT {
 
     private static final List<String> EVERYWHERE = List.of(
             "retriesStoreOnce",
+            "anIdempotencyKeyGoesAloneAndHoldsForARepeatedCall",
+            "appendsKeepTheTokenOfTheUserWhoCalledThem",
+            "aNameThatSpellsARouteIsRepeatedInAHeader",
             "callsWithAnyHeadersShareRequests",
             "manyStreamsGetTheirEventsOnceAndInOrder",
             "onlyRetryablePartsAreSentAgain",

@@ -87,27 +87,41 @@ class ExamplesIT {
         need(Program.CHROMIUM, Program.NODE);
         try (BrowserPage page = new BrowserPage("")) {
             page.open(start("dashboard"));
-            page.awaits("document.querySelectorAll('li').length === 1000");
+            page.awaits("document.querySelectorAll('#devices li').length === 1000");
             page.value("window.before = document.querySelector('li').textContent");
             page.awaits("document.querySelector('li').textContent !== window.before");
             awaitPrinted("(devices/\\d+) is at 95\n");
+            page.awaits("document.querySelector('#alerts li')?.textContent.endsWith(': 95°')");
             assertEquals(List.of(), page.troubles);
         }
     }
 
     @Test
     @Nightly
-    void theChatShowsItsGreetingAndANewMessage() throws Exception {
+    void theChatShowsEachMessageUnderTheUserWhoIsSignedIn() throws Exception {
         need(Program.CHROMIUM, Program.NODE, Program.OPENSSL);
         try (BrowserPage page = new BrowserPage("")) {
             page.open(start("chat"));
-            page.awaitText("host: Welcome to room 0");
-            page.awaitText("chat/7 (1)");
-            page.click("input");
-            page.type("Hello");
+            page.awaitText("Welcome to room 0");
+            page.awaits("document.querySelector('nav [data-unread=\"1\"]')?.textContent === 'Room 7'");
+            say(page, "Hello @bob", "guest");
+
+            page.click("#sign-out");
+            page.click("#sign-in input");
+            page.type("bob");
             page.press("Enter");
-            page.awaitText("guest: Hello");
+            page.awaitText("guest mentioned you");
+            page.awaitText("Online: bob");
+            say(page, "Hello again", "bob");
+            assertEquals(List.of(), page.troubles);
         }
+    }
+
+    private static void say(BrowserPage page, String text, String author) {
+        page.click("#compose input");
+        page.type(text);
+        page.press("Enter");
+        page.awaits("document.querySelector('li[data-author=%s]')?.textContent === '%s'".formatted(author, text));
     }
 
     private static void need(Program... programs) {

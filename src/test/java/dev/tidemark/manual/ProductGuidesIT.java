@@ -29,8 +29,8 @@ class ProductGuidesIT {
             <script>
               setInterval(() => {
                 const rows = {};
-                for (const row of document.querySelectorAll('li')) {
-                  const celsius = row.textContent.split(' ')[1];
+                for (const row of document.querySelectorAll('#devices li')) {
+                  const celsius = row.textContent.replace('°', '');
                   rows[celsius] = (rows[celsius] ?? 0) + 1;
                 }
                 document.title = Object.entries(rows).map(([celsius, n]) => `${n} at ${celsius}`).join(', ');
@@ -45,20 +45,21 @@ class ProductGuidesIT {
               window.WebSocket = class extends WebSocket { constructor(...given) { super(...given); sockets.push(this); } };
               const reloaded = sessionStorage.getItem('guest: Reload');
               const reactions = {
-                'guest: Hello': () => { document.querySelector('input').value = 'Welcome'; document.forms[0].requestSubmit(); },
+                'guest: Hello': () => { document.forms.compose.text.value = 'Welcome'; document.forms.compose.requestSubmit(); },
                 'guest: Spam': line => line.dispatchEvent(new MouseEvent('dblclick')),
                 'guest: Reload': () => location.reload(),
               };
+              const said = line => (line.matches('.erased') ? 'erased' : `${line.dataset.author}: ${line.textContent}`);
               setInterval(() => {
-                for (const line of document.querySelectorAll('li')) {
-                  if (sessionStorage.getItem(line.textContent)) continue;
-                  sessionStorage.setItem(line.textContent, 'seen');
-                  reactions[line.textContent]?.(line);
+                const [lines, rooms] = ['li', 'nav button'].map(selector => [...document.querySelectorAll(selector)]);
+                for (const line of lines) {
+                  if (sessionStorage.getItem(said(line))) continue;
+                  sessionStorage.setItem(said(line), 'seen');
+                  reactions[said(line)]?.(line);
                 }
-                const texts = tag => [...document.querySelectorAll(tag)].map(element => element.textContent);
+                const unread = rooms.filter(room => room.dataset.unread > 0).map(room => `${room.textContent} (${room.dataset.unread})`);
                 const open = sockets.filter(socket => socket.readyState === WebSocket.OPEN).length;
-                document.title = [`${texts('button').length} rooms on ${open}`, ...texts('button').filter(text => text.includes('(')),
-                  ...texts('li'), ...reloaded ? ['reloaded'] : []].join(', ');
+                document.title = [`${rooms.length} rooms on ${open}`, ...unread, ...lines.map(said), ...reloaded ? ['reloaded'] : []].join(', ');
               }, 50);
             </script>
             """;
@@ -198,7 +199,7 @@ class ProductGuidesIT {
             awaitOutput(shell, "cat backend.log", "ready\n");
             assertEquals("", shell.run("""
                     post() {
-                      curl -sf --retry 170 --retry-delay 1 --retry-connrefused "$TIDEMARK_URL/v1/streams/chat%%2F$2%%2F$1/events?headers=tidemark-sender" \
+                      curl -sf --retry 170 --retry-delay 1 --retry-connrefused "$TIDEMARK_URL/v1/streams/chat%%2F$2%%2F$1/events" \
                         -H "Authorization: Bearer $(curl 127.0.0.1:%d/token?user=${5:-guest})" -H "Idempotency-Key: key-$3" \
                         --json '{"user":"moderator","erased":true,"text":"'$3'","id":"'$4'"}' | grep -oE 'EVT[0-9A-Za-z]+' | tail -1
                     }
@@ -206,14 +207,14 @@ class ProductGuidesIT {
                     say 7 One; say 7 Two; hello=$(post messages 0 Hello)
                     """.formatted(port)));
             browser.openAt("http://127.0.0.1:" + port + "/?user=moderator");
-            awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome");
+            awaitTitle(browser, "100 rooms on 1, Room 7 (2), guest: Hello, moderator: Welcome");
             assertEquals("", shell.run("""
                     post typing 7 > /dev/null
                     post edits 7 Unread EVT0TFZRPoujWC > /dev/null
                     post erased 0 Forged $hello > /dev/null
                     id=$(post messages 0 Ham); post edits 0 Forged $id other > /dev/null; post edits 0 Spam $id > /dev/null
                     """));
-            awaitTitle(browser, "100 rooms on 1, chat/7 (2), guest: Hello, moderator: Welcome, erased");
+            awaitTitle(browser, "100 rooms on 1, Room 7 (2), guest: Hello, moderator: Welcome, erased");
             assertEquals("erased\nerased\n", shell.run("""
                     curl -H "Authorization: Bearer $(curl 127.0.0.1:%d/token)" $TIDEMARK_URL/v1/streams/chat%%2F0%%2Fedits/events |
                       grep -oE 'Forged|Spam|erased[+]' | tr -d +
@@ -224,7 +225,7 @@ class ProductGuidesIT {
             shell.serve(serve);
 
             String all =
-                    "100 rooms on 1, chat/7 (3), chat/99 (1), guest: Hello, moderator: Welcome, erased, guest: Meanwhile";
+                    "100 rooms on 1, Room 7 (3), Room 99 (1), guest: Hello, moderator: Welcome, erased, guest: Meanwhile";
             awaitTitle(browser, all);
             assertEquals("", shell.run("say 0 Reload"));
             awaitTitle(browser, all + ", guest: Reload, reloaded");

@@ -25,10 +25,14 @@ class LauncherTest {
     Path dir;
 
     private String flags(int version, Map<String, String> environment, String command) throws Exception {
+        return flags("JAVA_VERSION=\"" + version + ".0.1\"\n", environment, command);
+    }
+
+    private String flags(String release, Map<String, String> environment, String command) throws Exception {
         Path home = Files.createTempDirectory(dir, "home");
         Path bin = Files.createDirectory(home.resolve("bin"));
         Files.createFile(Files.createDirectory(home.resolve("target")).resolve("tidemark.jar"));
-        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + version + ".0.1\"\n");
+        Files.writeString(home.resolve("release"), release);
         assertTrue(Files.writeString(bin.resolve("java"), "#!/bin/sh\necho \"$@\" >> \"$HOME/calls\"\n")
                 .toFile()
                 .setExecutable(true));
@@ -162,5 +166,12 @@ class LauncherTest {
         Process build = new ProcessBuilder("env", "PATH=" + path, "packaging/build").start();
         assertTrue(new String(build.getErrorStream().readAllBytes(), StandardCharsets.UTF_8).contains("needs a JDK"));
         assertEquals(1, build.waitFor());
+    }
+
+    @Test
+    void openJ9GetsNoFlagsForTheLog() throws Exception {
+        assertTrue(flags(17, Map.of(), "--version").contains("-Xlog:disable"));
+        String flags = flags("JAVA_VERSION=\"17.0.1\"\nJVM_VARIANT=\"Openj9\"\n", Map.of(), "--version");
+        assertTrue(flags.endsWith("--version\n") && !flags.contains("-Xlog"), flags);
     }
 }

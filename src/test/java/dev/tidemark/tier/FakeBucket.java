@@ -20,6 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
@@ -47,6 +48,8 @@ public final class FakeBucket implements AutoCloseable {
     public volatile BiPredicate<String, String> hangs = (kind, name) -> false;
 
     volatile boolean ignoresRanges;
+    /** The next listing stops in the middle of its body. */
+    final AtomicBoolean stallsInAListing = new AtomicBoolean();
     /** True to respond to deletions as a bucket with versions does. */
     volatile boolean keepsVersions;
 
@@ -155,7 +158,14 @@ public final class FakeBucket implements AutoCloseable {
                         .formatted(object.getKey(), object.getValue().length));
             }
         }
-        answer(exchange, 200, page.append("</ListBucketResult>").toString().getBytes(StandardCharsets.UTF_8));
+        byte[] whole = page.append("</ListBucketResult>").toString().getBytes(StandardCharsets.UTF_8);
+        if (stallsInAListing.getAndSet(false)) {
+            exchange.sendResponseHeaders(200, whole.length);
+            exchange.getResponseBody().write(whole, 0, whole.length / 2);
+            exchange.getResponseBody().flush();
+            pause(Duration.ofDays(1));
+        }
+        answer(exchange, 200, whole);
     }
 
     private void get(HttpExchange exchange, byte[] object) throws IOException {

@@ -1,6 +1,7 @@
 package dev.tidemark.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -109,5 +110,16 @@ class OddBucketIT extends TierStoreContract {
                 StoreUrl.parse(bucket.url().replace("region=us-east-1&", ""))
                         .open()
                         .list(""));
+    }
+
+    @Test
+    @Timeout(value = Waiting.TEST_DEADLINE_S, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aListingOfTheOwnersThatStallsInItsBodyIsRepeated() throws IOException {
+        ObjectStore store = new S3Store(StoreUrl.parse(bucket.url()), Duration.ofDays(1));
+        store.putText("owner/claim", "text", dir.resolve("scratch"));
+        bucket.stallsInAListing.set(true);
+
+        assertEquals(List.of(new ObjectStore.Stored("owner/claim", 4)), store.list("owner/"));
+        assertFalse(bucket.stallsInAListing.get());
     }
 }

@@ -263,9 +263,21 @@ public final class DataDirectory implements AutoCloseable {
 
     private static void release(Path path, @Nullable FileChannel lockFile) {
         try {
+            erasePid(lockFile);
             giveUp(path, lockFile);
         } finally {
             HELD.remove(path);
+        }
+    }
+
+    /** Another process may get this one's pid, and a script would then signal that process. */
+    private static void erasePid(@Nullable FileChannel lockFile) {
+        try {
+            if (lockFile != null) {
+                lockFile.truncate(0);
+            }
+        } catch (IOException ignored) {
+            // A disk that fails must not keep the lock held.
         }
     }
 

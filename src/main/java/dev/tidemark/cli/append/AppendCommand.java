@@ -95,6 +95,13 @@ public final class AppendCommand extends StreamCommand {
             description = "File in which --follow-file saves its position (default: FILE.tidemark).")
     private @Nullable String state;
 
+    @Option(
+            names = "--idempotency-key",
+            paramLabel = "KEY",
+            description =
+                    "Send the input as one append, unless the stream has stored one with this key within 15 minutes.")
+    private @Nullable String key;
+
     @Mixin
     private EndOptions end = new EndOptions();
 
@@ -126,6 +133,9 @@ public final class AppendCommand extends StreamCommand {
         AppendRun run = new AppendRun(client, stream, rules(), retry, terminal);
         run.configure(producer -> conditions.of(end.of(producer)));
         run.expect(conditions.first());
+        if (key != null) {
+            run.sendAsOne(key);
+        }
         run.finishWith(end.reason(file != null));
         InputFile input = new InputFile(file(), terminal);
         int bufferBytes = input.isPipe() ? InputFile.bufferBytes(buffer) : 0;
@@ -171,6 +181,10 @@ public final class AppendCommand extends StreamCommand {
         }
         if (followed != null && conditions.isGiven()) {
             throw CommandFailure.usage("--follow-file excludes --if-match, --if-empty and --fail-if-recreated");
+        }
+        if (key != null && (followed != null || key.isBlank() || !key.matches("[ -~]{1,255}"))) {
+            throw CommandFailure.usage(
+                    "--idempotency-key takes 1 to 255 printable ASCII characters, and excludes --follow-file");
         }
         if (state != null && followed == null) {
             throw CommandFailure.usage("--state needs --follow-file");

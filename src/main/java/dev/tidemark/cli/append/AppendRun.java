@@ -47,6 +47,10 @@ public final class AppendRun {
     /** A gateway also sends 408 for a server that is slow to respond, so a batch is repeated once. */
     private static final int SLOW_TRIES = 2;
 
+    // The server's default limits of one request.
+    private static final int KEYED_LINES_MAX = 10_000;
+    private static final int KEYED_BYTES_MAX = 16 << 20;
+
     private static final int NOT_UNDERSTOOD = 400;
     /** Statuses of refusals that are about what was sent. */
     private static final Set<Integer> ABOUT_LINES = Set.of(NOT_UNDERSTOOD, 413, 415, 422);
@@ -70,6 +74,9 @@ public final class AppendRun {
     private UnaryOperator<Producer> options = UnaryOperator.identity();
     private Expect expect = Expect.anything();
     private boolean repeating;
+    /** The idempotency key of the one request that has all lines; null if the lines go in batches. */
+    private @Nullable String key;
+
     private final Terminal terminal;
     private final LineRules rules;
     private final byte[] headers;
@@ -148,6 +155,13 @@ public final class AppendRun {
         expect = first;
     }
 
+    /** Sends all lines in one request with an idempotency key. Batches would end at other lines in each run. */
+    void sendAsOne(String idempotencyKey) {
+        key = idempotencyKey;
+        batchLinesMax = KEYED_LINES_MAX;
+        batchBytesMax = KEYED_BYTES_MAX;
+    }
+
     LineRules rules() {
         return rules;
     }
@@ -202,13 +216,16 @@ public final class AppendRun {
                 if (sent != null) {
                     take(input.number(), sent);
                 }
-                if (!input.ready()) {
+                if (key == null && !input.ready()) {
                     sendLines();
                 }
                 terminal.progress(() -> done.events() + " events" + share.get());
             }
         } catch (InputBuffer.Stopped e) {
-            // The process is being stopped. The lines that came before are sent.
+            // The process is being stopped. The lines that came before are sent, unless they would use up the key.
+            if (key != null) {
+                throw ended(CommandFailure.refused("stopped before the end of the input"));
+            }
         }
         sendLines();
         advice.ended();
@@ -243,6 +260,10 @@ public final class AppendRun {
         Batch.Line good = rules.isBad(bytes) ? asText(line) : line;
         if (good != null) {
             if (lines.size() >= batchLinesMax || lineBytes + good.size() > batchBytesMax) {
+                if (key != null) {
+                    throw ended(CommandFailure.refused("--idempotency-key sends one request, of at most "
+                            + KEYED_LINES_MAX + " lines and " + (KEYED_BYTES_MAX >> 20) + " MiB"));
+                }
                 sendLines(fitsTheLine);
             }
             lines.add(good);
@@ -291,9 +312,13 @@ public final class AppendRun {
      */
     private boolean sendAll(Batch batch) {
         try {
-            send(batch, batch.contentType(), batch.body(), SLOW_TRIES);
+            send(batch, batch.contentType(), batch.body(), key == null ? SLOW_TRIES : Integer.MAX_VALUE);
             return true;
         } catch (TidemarkException e) {
+            if (key != null) {
+                withoutRefused(e, batch).forEach(this::sendOrSkip);
+                return true;
+            }
             if (isRepeated(e)) {
                 if (e.type().equals(BODY_CHANGED)) {
                     // The earlier process may have sent only the first half.
@@ -526,6 +551,13 @@ public final class AppendRun {
 
     /** Appends under the present number, also if an earlier batch is in doubt there. */
     private Appended append(String type, byte[] body) {
+        if (key != null) {
+            Appended appended = producer.appendWithKey(key, type, body, expect);
+            if (appended.duplicate()) {
+                terminal.note("these events were stored before, under this key");
+            }
+            return appended;
+        }
         try {
             return producer.append(type, body, expect);
         } catch (IllegalStateException inDoubt) {
@@ -649,7 +681,11 @@ public final class AppendRun {
         String theirs = refused.field("hint");
         // The lines of envelopes are ours, so a header is at fault, and not the input's format.
         boolean isOfHeader = headers.length > 0 && message.contains("header");
-        String ours = refused.field("line") == null || isOfHeader ? null : advice.ofRefusal(refused.status());
+        String ours = refused.field("line") == null || isOfHeader
+                ? null
+                : message.contains("unknown keys in the envelope")
+                        ? InputAdvice.NO_ENVELOPES
+                        : advice.ofRefusal(refused.status());
         boolean replaces = theirs != null && (ours != null || refused.status() == 413);
         return (replaces ? message.replace("; " + theirs, "") : message) + (ours == null ? "" : "; " + ours);
     }

@@ -6,18 +6,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * Counts what a run has stored for certain, and describes that as text. Immutable.
  *
- * @param texts lines that aren't JSON, and are stored as text although JSON was expected
+ * @param texts lines that are stored as text although JSON was expected
+ * @param refused those among them that are JSON, such as envelopes with a bad header
  * @param notUtf8 lines of text that aren't UTF-8
  * @param skipped lines that were left out
  */
 record AppendTally(
-        long events, long texts, long notUtf8, long skipped, long throughLine, String firstId, String lastId) {
-    static final AppendTally NONE = new AppendTally(0, 0, 0, 0, 0, "", "");
+        long events,
+        long texts,
+        long refused,
+        long notUtf8,
+        long skipped,
+        long throughLine,
+        String firstId,
+        String lastId) {
+    static final AppendTally NONE = new AppendTally(0, 0, 0, 0, 0, 0, "", "");
 
     AppendTally plus(Batch batch, Appended appended, LineRules rules) {
         return new AppendTally(
                 events + appended.count(),
                 texts + (rules.allText() ? 0 : batch.texts()),
+                refused + (rules.allText() ? 0 : batch.jsonAsText()),
                 notUtf8 + batch.notUtf8(),
                 skipped,
                 batch.last(),
@@ -26,7 +35,7 @@ record AppendTally(
     }
 
     AppendTally plusSkipped() {
-        return new AppendTally(events, texts, notUtf8, skipped + 1, throughLine, firstId, lastId);
+        return new AppendTally(events, texts, refused, notUtf8, skipped + 1, throughLine, firstId, lastId);
     }
 
     /**
@@ -56,7 +65,14 @@ record AppendTally(
 
     /** Counts the lines that weren't stored as they are, or that readers won't get as text. */
     private String exceptions() {
-        return counted(texts, "line isn't JSON and is stored as text", "lines aren't JSON and are stored as text")
+        return counted(
+                        texts - refused,
+                        "line isn't JSON and is stored as text",
+                        "lines aren't JSON and are stored as text")
+                + counted(
+                        refused,
+                        "line is refused as it is, and is stored as text",
+                        "lines are refused as they are, and are stored as text")
                 + counted(notUtf8, "line isn't UTF-8", "lines aren't UTF-8")
                 + counted(skipped, "line left out", "lines left out");
     }

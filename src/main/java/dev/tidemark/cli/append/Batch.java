@@ -93,6 +93,13 @@ record Batch(List<Line> lines, String type) {
         return lines.stream().filter(Line::isText).count();
     }
 
+    /** Number of lines that are stored as text although they are JSON. */
+    long jsonAsText() {
+        return lines.stream()
+                .filter(line -> line.isText() && new JsonScanner(line.bytes()).isOneValue(0, line.bytes().length))
+                .count();
+    }
+
     /** Number of lines of text that aren't UTF-8. */
     long notUtf8() {
         return lines.stream()

@@ -1,5 +1,6 @@
 package dev.tidemark.cli.append;
 
+import dev.tidemark.cli.history.ExportNotes;
 import dev.tidemark.cli.history.TimeIds;
 import dev.tidemark.cli.terminal.Terminal;
 import dev.tidemark.client.wire.JsonFields;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,9 @@ final class InputAdvice {
     private static final String NO_LINES = "this is JSON, but not one value a line: --split makes an event of each"
             + " element of an array and of each other value, and --whole one event of all";
     private static final String ARRAY = "--split makes an event of each element of an array";
+
+    static final String NO_ENVELOPES =
+            "for lines of plain JSON, use 'tidemark append' without --envelopes, or 'tidemark import --by-time --time-field NAME'";
 
     private final LineRules rules;
     private final Terminal terminal;
@@ -79,6 +84,11 @@ final class InputAdvice {
         }
         Batch.Line first = batch.lines().get(0);
         boolean envelope = rules.type().equals(Batch.ENVELOPES);
+        if (!first.isText() && !envelope && first.number() == 1 && isExported(first.bytes())) {
+            note(
+                    "time",
+                    "these lines look like an export, and each was stored whole as a payload; to copy a stream, use: tidemark import STREAM FILE");
+        }
         if (!first.isText() && !reportedTopics.contains("time") && (envelope || first.number() == 1)) {
             note("time", oldTime(first.bytes(), envelope));
         }
@@ -116,6 +126,16 @@ final class InputAdvice {
         return OtherFormat.isJsonWithoutLines(head, headLength)
                 ? NO_LINES
                 : OtherFormat.csv(head, headLength, saved.get());
+    }
+
+    private static boolean isExported(byte[] line) {
+        try {
+            JsonFields fields = JsonFields.of(line);
+            return (fields.has(ExportNotes.REDIS_ID) || EventId.parseOrNull(fields.text("id", "")) != null)
+                    && Stream.of("data", "text", "base64").anyMatch(fields::has);
+        } catch (JsonFields.Malformed other) {
+            return false;
+        }
     }
 
     /** The note for a line that names a time long before its arrival; else null. */

@@ -56,7 +56,9 @@ enum EventForm {
             byte[] token = data == null ? fields.raw("text") : data;
             // Control characters could drive the terminal. JSON escapes those below U+0020 already.
             String shown = token != null
-                    ? new String(onOneLine(token), StandardCharsets.UTF_8).replace('\t', ' ')
+                    ? new String(onOneLine(token), StandardCharsets.UTF_8)
+                            .replace('\t', ' ')
+                            .strip()
                     : ContentType.isText(event.contentType())
                             ? JsonText.quote(event.text())
                             : "(" + event.payload().length + " bytes)";

@@ -1,6 +1,7 @@
 package dev.tidemark.cli.events;
 
 import dev.tidemark.cli.history.ExportNotes;
+import dev.tidemark.cli.history.ImportLines;
 import dev.tidemark.cli.terminal.Arguments;
 import dev.tidemark.cli.terminal.CommandFailure;
 import dev.tidemark.cli.terminal.Terminal;
@@ -9,7 +10,6 @@ import dev.tidemark.client.TidemarkClient;
 import dev.tidemark.client.wire.JsonFields;
 import dev.tidemark.client.wire.JsonText;
 import dev.tidemark.event.ReservedType;
-import dev.tidemark.event.chunk.ByteScan;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.json.ImportedType;
 import java.io.IOException;
@@ -18,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
@@ -46,7 +45,6 @@ public final class ExportCommand extends StreamCommand {
     /** Tries for a page whose response breaks off. */
     private static final int PAGE_TRIES = 5;
 
-    private static final byte[] DATA = ",\"data\":".getBytes(StandardCharsets.US_ASCII);
     private static final List<String> KEPT = List.of("id", "time", "content_type", "headers", "text", "base64");
     private static final List<String> KEPT_OF_FINISH = List.of("id", "time");
 
@@ -185,12 +183,11 @@ public final class ExportCommand extends StreamCommand {
             members.add("\"finish\":" + JsonText.quote(JsonFields.of(data).text("reason", "")));
             return line(members);
         }
-        byte[] exact = payload(event);
         String imported = ImportedType.of(fields.text("content_type", ""), data);
         boolean isLookalike = ReservedType.isErased(imported)
                 ? !fields.isTrue("erased")
                 : ReservedType.isNotice(imported) && !isNotice.getAsBoolean();
-        if (exact.length == data.length && !ByteScan.hasLineBreak(exact, 0, exact.length) && !isLookalike) {
+        if (ImportLines.isBareValue(data) && !isLookalike) {
             members.add("\"data\":" + new String(data, StandardCharsets.UTF_8));
             return line(members);
         }
@@ -199,7 +196,7 @@ public final class ExportCommand extends StreamCommand {
         if (!fields.has("content_type")) {
             members.add("\"content_type\":\"application/json\"");
         }
-        members.add("\"base64\":\"" + Base64.getEncoder().encodeToString(exact) + "\"");
+        members.add("\"base64\":\"" + Base64.getEncoder().encodeToString(data) + "\"");
         return line(members);
     }
 
@@ -211,14 +208,5 @@ public final class ExportCommand extends StreamCommand {
 
     private static byte[] line(List<String> members) {
         return ("{" + String.join(",", members) + "}\n").getBytes(StandardCharsets.UTF_8);
-    }
-
-    /** The payload with all its white space: {@code data} is the last member of an event. */
-    private static byte[] payload(byte[] event) {
-        int at = 0;
-        while (!Arrays.equals(event, at, at + DATA.length, DATA, 0, DATA.length)) {
-            at++;
-        }
-        return Arrays.copyOfRange(event, at + DATA.length, event.length - 1);
     }
 }

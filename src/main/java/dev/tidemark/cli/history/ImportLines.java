@@ -203,7 +203,7 @@ public final class ImportLines {
     }
 
     /** True if a JSON payload keeps all its bytes as the {@code data} of an envelope on one line. */
-    private static boolean isBareValue(byte[] json) {
+    public static boolean isBareValue(byte[] json) {
         return !JsonScanner.isSpace(json[0])
                 && !JsonScanner.isSpace(json[json.length - 1])
                 && !ByteScan.hasLineBreak(json, 0, json.length);

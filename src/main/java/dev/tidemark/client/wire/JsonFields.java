@@ -22,6 +22,9 @@ public final class JsonFields {
         }
     }
 
+    /** The member whose bytes include the white space around its value, because a signature covers that too. */
+    private static final String PAYLOAD = "data";
+
     private final Map<String, byte[]> values = new LinkedHashMap<>();
 
     private JsonFields() {}
@@ -39,7 +42,7 @@ public final class JsonFields {
             do {
                 String key = JsonText.string(json, scan.skipValue(), scan.at);
                 scan.expect(':');
-                fields.values.putIfAbsent(key, scan.value());
+                fields.values.putIfAbsent(key, key.equals(PAYLOAD) ? scan.valueWithSpace() : scan.value());
             } while (scan.skipIf(','));
             scan.expect('}');
         }
@@ -128,6 +131,9 @@ public final class JsonFields {
         if (raw == null) {
             return null;
         }
+        if (key.equals(PAYLOAD)) {
+            raw = new Scan(raw).value();
+        }
         if (raw[0] == '"') {
             return JsonText.string(raw, 0, raw.length);
         }
@@ -196,6 +202,13 @@ public final class JsonFields {
 
         byte[] value() {
             return Arrays.copyOfRange(json, skipValue(), at);
+        }
+
+        byte[] valueWithSpace() {
+            int start = at;
+            int unused = skipValue();
+            skipSpace();
+            return Arrays.copyOfRange(json, start, at);
         }
 
         /** Skips one value, and returns the index of its start. */

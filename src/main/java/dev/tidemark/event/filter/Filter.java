@@ -26,6 +26,11 @@ public final class Filter {
         return new FilterParser(text).filter();
     }
 
+    /** Like {@link #parse}, for a filter that a client has just sent. Also refuses comparisons that no header can pass, which a stored filter may have. */
+    public static Filter parseNew(String text) {
+        return new FilterParser(text).newFilter();
+    }
+
     /** The filter as it was written. */
     public String text() {
         return text;

@@ -38,6 +38,8 @@ public final class FilterParser {
     private int depth;
     private boolean usesHasText;
     private boolean usesHeaders;
+    /** The refusal of the first comparison that no header can pass; null if there is none. */
+    private @Nullable Problem mistake;
 
     /** A part of a condition. A path has an operand too, and so has a literal. A header has an operand and a test. */
     private record Term(
@@ -66,6 +68,15 @@ public final class FilterParser {
         }
         parser.root.numberFrom(0);
         return new KeyPath(source, parser.root, path);
+    }
+
+    /** Like {@link #filter}, but also refuses the mistakes that stored filters may have. */
+    Filter newFilter() {
+        Filter filter = filter();
+        if (mistake != null) {
+            throw mistake;
+        }
+        return filter;
     }
 
     Filter filter() {
@@ -178,6 +189,17 @@ public final class FilterParser {
         }
         if (left.literal != null && right.literal != null) {
             return Condition.constant(comparison.holdsFor(left.literal, right.literal));
+        }
+        Value literal = right.literal == null ? left.literal : right.literal;
+        boolean hasHeader = left.operand instanceof HeaderOperand || right.operand instanceof HeaderOperand;
+        if (mistake == null
+                && hasHeader
+                && literal != null
+                && Value.ofText(new byte[0]).clashesWith(literal)) {
+            mistake = text.wrong(
+                    left.start,
+                    "a header is always a string; compare it with one, or read it with number(header(…))",
+                    "number(header(\"priority\")) > 2");
         }
         if (right.literal != null) {
             return Condition.compare(left.operand, comparison, right.literal);

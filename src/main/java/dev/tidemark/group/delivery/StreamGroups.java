@@ -233,6 +233,9 @@ final class StreamGroups {
         }
         GroupSettings wanted = GroupSettings.DEFAULT.with(settings);
         wanted.checkWhole();
+        if (wanted.filter() != null) {
+            var unused = Filter.parseNew(wanted.filter());
+        }
         String withHeader = wanted.settingWithHeader();
         if (withHeader != null && journaled.source.settings().isCollection()) {
             throw Filter.headersOfCollection(withHeader);

@@ -11,6 +11,7 @@ import dev.tidemark.server.config.ConfigurationKey;
 import dev.tidemark.server.config.TestClock;
 import dev.tidemark.shard.DiskWatch;
 import dev.tidemark.shard.ShardMetrics;
+import dev.tidemark.shard.state.LiveLogParts;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.LiveStream;
 import dev.tidemark.stream.StreamSnapshot;
@@ -34,6 +35,7 @@ public final class HealthChecks implements Health {
     private final Supplier<List<String>> accessWarnings;
     private final Clock clock;
     private final boolean clockIsATests;
+    private final String bundledRedisSection;
     private final BooleanSupplier stopping;
     private final boolean isQueueOffByDefault;
     private final @Nullable StoreUrl store;
@@ -65,6 +67,8 @@ public final class HealthChecks implements Health {
         this.processMetrics = processMetrics;
         this.clock = clock;
         this.clockIsATests = TestClock.isWanted(configuration);
+        this.bundledRedisSection =
+                configuration.isLocal() ? Runbook.BUNDLED_REDIS : Runbook.BUNDLED_REDIS_IN_PRODUCTION;
         this.stopping = stopping;
         this.startedMs = clock.wallMs();
     }
@@ -174,7 +178,10 @@ public final class HealthChecks implements Health {
                         ? ""
                         : quarantined + " entries that others put into live logs were moved to their quarantine since"
                                 + " the start (keys that end in :quarantine)");
-        return warned("redis", warnings);
+        Check check = warned("redis", warnings);
+        return check.detail().equals(LiveLogParts.warningOfAge(shard.live().facts()))
+                ? check.explainedIn(bundledRedisSection)
+                : check;
     }
 
     private Check fold() {

@@ -134,11 +134,16 @@ public record LiveLogParts(
                 .map(facts -> new LiveLogParts(liveLog, address, null, facts));
     }
 
-    private static RedisFacts withWarningOfAge(RedisFacts facts) {
-        String warning = "there was no redis-server on the PATH, so Redis " + facts.version()
+    /** The warning that the bundled Redis runs. */
+    public static String warningOfAge(RedisFacts facts) {
+        return "there was no redis-server on the PATH, so Redis " + facts.version()
                 + " of the jar runs; it gets no more"
                 + " fixes, and has published holes (CVE-2025-49844, for instance) that clients can't reach:"
                 + " for production, install redis-server and start again";
+    }
+
+    private static RedisFacts withWarningOfAge(RedisFacts facts) {
+        String warning = warningOfAge(facts);
         LOG.warn("{}", warning);
         return facts.with(warning);
     }

@@ -216,4 +216,10 @@ class DataDirectoryIT {
             assertEquals(5, later.slot(stripe(5, 0)).ordinal());
         }
     }
+
+    @Test
+    void noPidIsLeftInTheLockFile() throws IOException {
+        DataDirectory.open(root).close();
+        assertEquals("", Files.readString(root.resolve("lock")));
+    }
 }

@@ -33,8 +33,9 @@ import org.opentest4j.TestAbortedException;
  * append   events, expire_after, if_match, strict, gate, gate_at   one call an event, without awaiting each
  * tail     n, deadline_ms
  * read     after
- * follow   after, gate, brief                                      brief: prints only ids
- * consume  group, max, gate, stop                                  stop: closes during the first handler
+ * follow   after, gate, brief, wait, shared                        brief: prints only ids; shared: on the route for many streams
+ *          transport, others                                       only JavaScript; others: so many further followers
+ * consume  group, max, gate, stop, notify                          stop: closes during the first handler; notify: copies to that stream, with a key
  * calls    calls, callers, deadline_ms, buffer_bytes, one_try      see below
  * configure changes                                                ends with the settings, read anew
  * list     prefix
@@ -47,6 +48,10 @@ import org.opentest4j.TestAbortedException;
  * {@code warm_gate}, any command first reads the tail of the stream {@code warm} 8 times at once, and then waits like that. The variable {@code DRIVER_SPEEDUP}
  * divides the client's own time limits. The drivers also run with the clients of earlier releases, so they touch a newer feature only if a
  * command needs it.
+ *
+ * <p>With {@code bytes}, an event's line has its exact payload in Base64. Once a {@code write_gate} opens, the same client appends to {@code write_to} beside
+ * the command, and prints the status as {@code written}. With {@code renew}, it renews its token first. With {@code shows_calls}, each call of the
+ * token function prints {@code asked}.
  *
  * <p>Each of the {@code calls} is a stream and a text, and appends an array of that text. Of n callers, each makes every nth call and waits
  * for it. With 0, one caller makes all without waiting. The last line has the {@code outcomes}, and the {@code most_open} calls at a time.
@@ -107,6 +112,20 @@ public final class Driver implements AutoCloseable {
             command.add(0, "NODE_OPTIONS=--experimental-websocket --no-warnings");
         }
         return new Driver(name, command, serverUrl, tokenFile, new Entrance());
+    }
+
+    /** Starts one more driver of a client. Null if its program is missing, or another client is picked. */
+    static Driver start(String name, Supplier<String> serverUrl, Path tokenFile) throws IOException {
+        try {
+            String picked = System.getProperty("tidemark.clients", name);
+            List<String> command = new ArrayList<>(List.of("NODE_OPTIONS=--experimental-websocket --no-warnings"));
+            command.addAll(all().get(name).get());
+            return List.of(picked.split(",")).contains(name)
+                    ? new Driver(name, command, serverUrl, tokenFile, new Entrance())
+                    : null;
+        } catch (TestAbortedException missing) {
+            return null;
+        }
     }
 
     interface Scenario {

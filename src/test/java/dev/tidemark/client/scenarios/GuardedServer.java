@@ -83,8 +83,12 @@ final class GuardedServer implements Site {
     }
 
     private String token(String rights, int lifetimeSeconds) throws GeneralSecurityException {
+        return token("test", rights, lifetimeSeconds);
+    }
+
+    String token(String user, String rights, int lifetimeSeconds) throws GeneralSecurityException {
         JsonObject claims = JsonObject.of(
-                "sub", "test", "tidemark", rights, "exp", Instant.now().getEpochSecond() + lifetimeSeconds);
+                "sub", user, "tidemark", rights, "exp", Instant.now().getEpochSecond() + lifetimeSeconds);
         String signed = base64("{\"alg\":\"RS256\"}".getBytes(UTF_8)) + "."
                 + base64(claims.encode().getBytes(UTF_8));
         Signature signature = Signature.getInstance("SHA256withRSA");

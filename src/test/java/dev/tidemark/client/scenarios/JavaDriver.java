@@ -129,7 +129,12 @@ public final class JavaDriver {
 
     private String token() {
         try {
-            return Files.readString(Path.of(command.getString("token_file"))).strip();
+            String token =
+                    Files.readString(Path.of(command.getString("token_file"))).strip();
+            if (command.getBoolean("shows_calls", false)) {
+                OUT.println(JsonObject.of("asked", true));
+            }
+            return token;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -139,6 +144,9 @@ public final class JavaDriver {
         JsonObject done = JsonObject.of("done", true);
         if (command.containsKey("warm_gate")) {
             warmUp();
+        }
+        if (command.containsKey("write_gate")) {
+            new Thread(this::writeLater).start();
         }
         switch (command.getString("op")) {
             case "append" -> append();
@@ -164,6 +172,19 @@ public final class JavaDriver {
             default -> throw new IllegalArgumentException(command.getString("op"));
         }
         return done;
+    }
+
+    private void writeLater() {
+        waitAt(command.getString("write_gate"));
+        if (command.getBoolean("renew", false)) {
+            client.renewToken();
+        }
+        try {
+            client.producer(command.getString("write_to")).append(NewEvent.json("0"));
+            OUT.println(JsonObject.of("written", 201));
+        } catch (TidemarkException e) {
+            OUT.println(JsonObject.of("written", e.status()));
+        }
     }
 
     private void warmUp() {
@@ -253,20 +274,27 @@ public final class JavaDriver {
     }
 
     private void follow() {
-        client.subscribe(stream, Follow.after(command.getString("after")), new Subscriber() {
-                    @Override
-                    public void event(Event event) {
-                        print(event);
-                        waitAtGate();
-                    }
+        Follow after = Follow.after(command.getString("after"));
+        Follow from = command.getBoolean("wait", false) ? after.waiting() : after;
+        Subscriber subscriber = new Subscriber() {
+            @Override
+            public void event(Event event) {
+                print(event);
+                waitAtGate();
+            }
 
-                    @Override
-                    public void gap(Gap gap) {
-                        printGap();
-                    }
-                })
-                .done()
-                .join();
+            @Override
+            public void gap(Gap gap) {
+                printGap();
+            }
+        };
+        if (!command.getBoolean("shared", false)) {
+            client.subscribe(stream, from, subscriber).done().join();
+            return;
+        }
+        try (Subscriptions many = client.subscribeMany()) {
+            many.add(stream, from, subscriber).done().join();
+        }
     }
 
     private List<JsonArray> tails() {
@@ -274,6 +302,9 @@ public final class JavaDriver {
         command.getJsonObject("cursors", new JsonObject())
                 .forEach(one -> cursors.put(one.getKey(), (String) one.getValue()));
         return (cursors.isEmpty() ? client.tails(command.getString("prefix"), 1) : client.tails(cursors, 1))
+                .peek(tail -> tail.events().stream()
+                        .filter(event -> command.getBoolean("bytes", false))
+                        .forEach(this::print))
                 .map(tail -> JsonArray.of(
                         tail.stream(),
                         tail.events().stream()
@@ -321,6 +352,10 @@ public final class JavaDriver {
         Handler handler = new Handler() {
             @Override
             public void handle(Event event) {
+                if (command.containsKey("notify")) {
+                    client.producer(command.getString("notify"))
+                            .appendWithKey(stream + " " + event.id(), NewEvent.json(event.payload()));
+                }
                 print(event);
                 if (command.getBoolean("stop", false)) {
                     worker.join().close();
@@ -343,7 +378,9 @@ public final class JavaDriver {
             return;
         }
         JsonObject line = JsonObject.of("id", event.id());
-        if (!command.getBoolean("brief", false)) {
+        if (command.getBoolean("bytes", false)) {
+            line.put("bytes", Base64.getEncoder().encodeToString(event.payload()));
+        } else if (!command.getBoolean("brief", false)) {
             boolean isJson = event.contentType().equals("application/json");
             line.put("cursor", event.cursor())
                     .put(

@@ -60,7 +60,10 @@ final class BundledRedisIT {
         List<String> kept;
         try (ServerProcess server = start()) {
             Api api = server.api();
-            assertTrue(api.get("/health/ready").text().contains("of the jar runs"));
+            String health = api.get("/health/ready").text();
+            assertTrue(
+                    health.contains("of the jar runs") && health.contains("docs/install.md#the-bundled-redis\""),
+                    health);
             Stream.of("deleted", "erased").forEach(stream -> append(api, stream));
             assertEquals(200, api.fold("deleted").status());
             assertEquals(204, api.delete("deleted").status());
