@@ -110,6 +110,13 @@ export class Groups {
     });
   }
 
+  /** A button that scrolls to the groups, which stand below the events. */
+  shortcut() {
+    const { length } = this.#groups;
+    const show = () => document.querySelector('.groups')?.scrollIntoView({ block: 'start' });
+    return length === 0 ? nothing : html`<button class="to-groups" @click=${show}>${length === 1 ? '1 group' : `${length} groups`}</button>`;
+  }
+
   /** @param {string} name */
   #path(name) {
     return streamPath(this.stream, `/groups/${encodeURIComponent(name)}`);

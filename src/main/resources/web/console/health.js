@@ -10,7 +10,21 @@ const WORDS = { ok: 'All is well', warning: 'Please look', failing: 'Something f
 
 const CHECKS = { redis: 'Redis', fold: 'the fold', disk: 'the disk', keepers: 'the writers', adopted: 'adopted streams' };
 
+/** The server names this section only if it listens on a loopback address, and nothing else is wrong with Redis. */
+const BUNDLED_REDIS = 'docs/install.md#the-bundled-redis';
+
 let known = null;
+
+/** Turns the warning about the bundled Redis into a note. */
+function withNotes(answer) {
+  const redis = answer.checks?.redis;
+  if (redis?.status !== 'warning' || redis.runbook !== BUNDLED_REDIS) {
+    return answer;
+  }
+  const checks = { ...answer.checks, redis: { ...redis, status: 'note' } };
+  const isWell = Object.values(checks).every(({ status }) => status === 'ok' || status === 'note');
+  return { ...answer, checks, status: isWell && answer.status === 'warning' ? 'ok' : answer.status };
+}
 
 /** A check by the name that people see. */
 export const checkName = name => CHECKS[name] ?? name;
@@ -23,7 +37,7 @@ export function watchHealth(then) {
     5000,
     async () => {
       try {
-        known = await (await ask('health/ready', { any: true })).json();
+        known = withNotes(await (await ask('health/ready', { any: true })).json());
       } catch {
         known = { status: 'away' };
       }

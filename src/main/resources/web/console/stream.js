@@ -96,6 +96,7 @@ export class StreamScreen {
     return html`
       <div class="head">
         <h1>${trail(this.name)}</h1>
+        ${this.groups.shortcut()}
         ${appendable ? html`<a class="button" role="button" href=${changed({ panel: 'append', event: '' })}>Append</a>` : nothing}
         <a class="button" role="button" href=${changed({ panel: 'settings', event: '' })}>Settings</a>
       </div>
@@ -105,6 +106,7 @@ export class StreamScreen {
         ${this.reader.view()}
         ${panel === nothing ? nothing : html`<aside>${panel}</aside>`}
       </div>
+      ${this.#stream ? this.groups.view(scaleFor([this.#stream.seam], Date.now())) : nothing}
     `;
   }
 
@@ -144,10 +146,9 @@ export class StreamScreen {
         ${
           timeOf(seam.tail) === null
             ? nothing
-            : html`<div>${legend()} ${tide(seam, scale, { flow: this.#rates.flow(this.name), gaps, here, pick })} ${axis(scale)}</div>`
+            : html`<div>${legend(gaps.length > 0)} ${tide(seam, scale, { flow: this.#rates.flow(this.name), gaps, here, pick })} ${axis(scale)}</div>`
         }
       </div>
-      ${this.groups.view(scale)}
     `;
   }
 }

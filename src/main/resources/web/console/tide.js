@@ -139,6 +139,6 @@ export const axis = ({ at, ticks }) => html`<svg class="axis" aria-hidden="true"
   )}
 </svg>`;
 
-export const legend = () => html`<ul class="legend">
-  ${[...KINDS, ['gap', 'gap']].map(([kind, name]) => html`<li><span class="swatch ${kind}"></span>${name}</li>`)}
+export const legend = (hasGaps = false) => html`<ul class="legend">
+  ${(hasGaps ? [...KINDS, ['gap', 'gap']] : KINDS).map(([kind, name]) => html`<li><span class="swatch ${kind}"></span>${name}</li>`)}
 </ul>`;

@@ -1,0 +1,93 @@
+package dev.tidemark.console;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.tidemark.access.Rights;
+import dev.tidemark.access.TokensFile;
+import dev.tidemark.support.ServerProcess;
+import dev.tidemark.support.Waiting;
+import dev.tidemark.support.browser.BrowserPage;
+import dev.tidemark.support.build.Nightly;
+import dev.tidemark.support.client.Api;
+import dev.tidemark.support.client.GroupCaller;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a new user sees first, with the bundled Redis. */
+@Nightly
+@Timeout(Waiting.TEST_DEADLINE_S)
+class ConsoleFirstViewIT {
+
+    /** The elements whose text or background has a strong hue between red and yellow. */
+    private static final String ALARMING = """
+            [...document.querySelectorAll('#app *')].filter(element => element.getBoundingClientRect().width > 0).filter(element => {
+              const { color, backgroundColor, fill } = getComputedStyle(element);
+              return [color, backgroundColor, fill].some(text => {
+                const [red, green, blue] = text.match(/[\\d.]+/g)?.map(Number) ?? [];
+                return red >= green && red > blue + 60;
+              });
+            }).map(element => element.outerHTML).join()""";
+
+    @TempDir
+    Path dir;
+
+    private ServerProcess start(Map<String, String> settings) throws IOException {
+        Map<String, String> environment = new HashMap<>(settings);
+        environment.put("PATH", Files.createDirectory(dir.resolve("empty")).toString());
+        return ServerProcess.startFresh(dir.resolve("data"), environment);
+    }
+
+    @Test
+    void aLoopbackServerShowsNoAlarmAndItsEventsBeginInTheUpperHalf() throws Exception {
+        try (BrowserPage page = new BrowserPage("");
+                ServerProcess server = start(Map.of())) {
+            Api api = server.api();
+            assertEquals(201, api.put("all", "{\"collect\":\"rooms/\"}").status());
+            assertEquals(
+                    201,
+                    api.append("rooms/1", List.of("{\"hello\":\"world\",\"n\":1}"))
+                            .status());
+            assertEquals(201, new GroupCaller(api, "all", "workers").put("").status());
+            page.resize(1200, 800);
+            for (String stream : List.of("rooms/1", "all")) {
+                page.open(server.url() + "/#stream=" + stream);
+                page.awaitText("All is well");
+                page.awaits(
+                        "document.querySelector('.chart') && document.querySelector('.events')?.textContent.includes('world')");
+                page.awaits("document.querySelector('.events').getBoundingClientRect().top < 380");
+                assertEquals("", page.value(ALARMING));
+            }
+            page.awaitText("1 group");
+            page.open(server.url() + "/#screen=server");
+            page.awaitText("of the jar runs");
+            assertEquals("note", page.value("document.querySelector('.checks .health').textContent"));
+            assertEquals("", page.value(ALARMING));
+            assertTrue(api.get("/health/ready").text().contains("\"status\":\"warning\""));
+        }
+    }
+
+    @Test
+    void aServerOnAnotherAddressWarns() throws Exception {
+        Path tokens = dir.resolve("tokens.yaml");
+        String token =
+                new TokensFile(tokens).create("admin", new Rights(List.of(), List.of(), true, false), Long.MAX_VALUE);
+        try (BrowserPage page = new BrowserPage("sessionStorage.setItem('tidemark.token', '" + token + "')");
+                ServerProcess server = start(
+                        Map.of("TIDEMARK_HTTP_HOST", "0.0.0.0", "TIDEMARK_AUTH_TOKENS_FILE", tokens.toString()))) {
+            page.open("http://127.0.0.1:" + URI.create(server.url()).getPort() + "/#screen=server");
+            page.awaitText("Please look: Redis");
+            page.awaitText("the-bundled-redis-in-production");
+            assertNotEquals("", page.value(ALARMING));
+        }
+    }
+}
