@@ -137,10 +137,11 @@ const commands = {
   delete: ({ stream }, server) => client.deleteStream(stream, server),
 };
 
-async function writeLater({ write_gate: gate, write_to: stream, renew }, server) {
+async function writeLater({ write_gate: gate, write_to: stream, renew, as_many: asMany }, server) {
   await waitAt(gate);
   if (renew) client.renewToken(server.token);
-  print({ written: await client.append(stream, 0, server).then(() => 201, failure => failure.status) });
+  const stored = asMany ? client.appendMany([{ stream, data: 0 }], server) : client.append(stream, 0, server);
+  print({ written: await stored.then(() => 201, failure => failure.status) });
 }
 
 for await (const line of createInterface({ input: process.stdin })) {

@@ -12,7 +12,7 @@ from typing import TypeVar
 
 from ._cookies import Cookies
 from ._endpoint import Endpoint
-from ._errors import TidemarkError, Unavailable, closed_error, error_of
+from ._errors import AccessDenied, TidemarkError, Unavailable, closed_error, error_of
 from ._network import TIMES, is_outage, is_outlasted, route_of
 from ._runtime import POLL_S, Broken, Overdue, Request, Response, Runtime, Stopped, Watch
 from ._tokens import Renewed, Tokens, is_usual, no_token, returned_token
@@ -180,12 +180,12 @@ class Connection:
     async def open(self, request: Request) -> Response:
         """Returns a successful response, which the caller closes."""
         tokens = self.endpoint.tokens
-        token = tokens.kept or await self._token_after(None, request.watch)
+        token = tokens.kept or await self._token_for(request, None)
         try:
             return await self._open_with(request, token)
         except TidemarkError as refusal:
             if refusal.status == 401 and tokens.function:
-                token = await self._token_after(token, request.watch)
+                token = await self._token_for(request, token)
             elif refusal.kind != "forbidden" or not (token := await self.other_token(token, request.watch)):
                 raise
         try:
@@ -242,6 +242,13 @@ class Connection:
         self._cookies.keep(request, response)
         return response
 
+    async def _token_for(self, request: Request, refused: str | None) -> str | None:
+        tokens = self.endpoint.tokens
+        is_append = request.method == "POST" and request.target.partition("?")[0].endswith("/events")
+        if tokens.function and tokens.ending and is_append and tokens.kept in (refused, None):
+            raise AccessDenied("this call was made before renew_token(), and its token is gone")
+        return await self._token_after(refused, request.watch)
+
     async def _token_after(self, refused: str | None, watch: Watch) -> str | None:
         """Renews the token, unless another request has done so meanwhile."""
         endpoint, tokens = self.endpoint, self.endpoint.tokens
@@ -272,7 +279,7 @@ class Connection:
     async def other_token(self, lacking: str | None, watch: Watch) -> str | None:
         """Looks for a token with more rights than a valid one. None if there is no other now."""
         tokens = self.endpoint.tokens
-        if not tokens.function or (tokens.kept == lacking and not tokens.may_recheck()):
+        if not tokens.function or tokens.ending or (tokens.kept == lacking and not tokens.may_recheck()):
             return None
         try:
             token = await self._token_after(lacking, watch)

@@ -43,6 +43,8 @@ class Parts:
         if not self.open:
             raise ValueError("there is nothing to append")
         self.streams = list(self.open)
+        self.forbidden: dict[str, bytes] = {}
+        """The parts that another token may store."""
         lifetimes = {name: options.get(name) for name in ("expire_after", "finish_after_idle")}
         self.target = target_of("/v1/events", lifetimes)
         self.weight = sum(map(len, self.open.values()))
@@ -90,6 +92,8 @@ class Parts:
         self._failed[stream] = error
         if error.stored != "no":
             self._in_doubt.add(stream)
+        if error.status == 403 and stream not in self._in_doubt:
+            self.forbidden[stream] = self.open[stream]
         if not error.retryable:
             del self.open[stream]
 
@@ -159,8 +163,13 @@ class ManyWriter:
         waited_s = time.monotonic() - max(parts.called_s, self._stored_s)
         backoff = Backoff(self._connection, endpoint.retry_for - waited_s)
         try:
-            while error := await self._try(parts, identity, watch):
+            error = await self._try(parts, identity, watch)
+            if parts.forbidden and await self._connection.other_token(endpoint.tokens.kept, watch):
+                parts.open |= parts.forbidden
+                error = await self._try(parts, identity, watch)
+            while error:
                 await backoff.pause(error, watch)
+                error = await self._try(parts, identity, watch)
             self._stored_s = time.monotonic()
         except TidemarkError:
             pass  # The parts have their errors.

@@ -71,9 +71,14 @@ class Session:
 
     async def renew_token(self) -> None:
         earlier = self.many.calls.copy()
-        await self.drain()
-        await self.until(lambda: earlier.isdisjoint(self.many.calls.copy()))
-        self.connection.endpoint.tokens.renew()
+        tokens = self.connection.endpoint.tokens
+        tokens.ending += 1
+        try:
+            await self.drain()
+            await self.until(lambda: earlier.isdisjoint(self.many.calls.copy()))
+        finally:
+            tokens.ending -= 1
+        tokens.renew()
 
     async def wind_down(self) -> None:
         """Stops the workers, and waits for all appends."""

@@ -15,6 +15,8 @@ RECHECK_S_MAX = 15.0
 # A follower or worker whose tokens have expired tries this often, with this pause.
 EXPIRED_TRIES_MAX = 30
 EXPIRED_PAUSE_S = 1.0
+# A longer text of an unusual form is an error page, and may not fit into a request.
+UNUSUAL_CHARS_MAX = 1000
 
 
 class Renewed(Unavailable):
@@ -29,6 +31,8 @@ class Tokens:
         self.kept = None if callable(token) or not token else _checked(token)
         self.renewals = 0
         """The number of calls of `renew_token`."""
+        self.ending = 0
+        """The calls of `renew_token` that wait for earlier appends. The function has the next user's token then."""
         self.has_worked = False
         self._rechecked_s = -math.inf
 
@@ -47,7 +51,7 @@ class Tokens:
 
     def pause_after(self, refusal: TidemarkError, refusals: int) -> float | None:
         """The pause of a follower or worker after a 401. A login library may renew its token a moment late."""
-        may_be_expired = not re.match(r"the token isn't valid: (?!.*expired)", str(refusal))
+        may_be_expired = not re.match(r"the token isn't valid: (?!.*(expired|isn't a signed))", str(refusal))
         is_patient = self.function and self.has_worked and may_be_expired
         return EXPIRED_PAUSE_S if is_patient and refusals < EXPIRED_TRIES_MAX else None
 
@@ -58,9 +62,11 @@ def recheck_s(waited_s: float) -> float:
 
 
 def returned_token(result: object) -> str:
-    if not _is_sendable(result) or str(result).lstrip().startswith("<"):
+    text = str(result).strip()
+    is_page = text.startswith("<") or (len(text) > UNUSUAL_CHARS_MAX and not is_usual(text))
+    if not _is_sendable(result) or is_page:
         raise no_token()
-    return str(result).strip()
+    return text
 
 
 def is_usual(token: str) -> bool:

@@ -248,8 +248,12 @@ class Worker:
 
     async def _ask_for_events(self, fields: Json) -> Json:
         body = written({"consumer": self._consumer, "max": self._max, **fields})
-        watch = UntilRenewal(self._watch, self._connection.endpoint.tokens) if "wait" in fields else self._watch
-        return await self._connection.once("POST", f"{self._path}/take", watch, body)
+        if "wait" not in fields:
+            return await self._connection.once("POST", f"{self._path}/take", self._watch, body)
+        watch = UntilRenewal(self._watch, self._connection.endpoint.tokens)
+        taken = await self._connection.once("POST", f"{self._path}/take", watch, body)
+        watch.check_renewal()  # The response may have come between two checks.
+        return taken
 
     async def _handle(self, event: Event, ordered: bool) -> None:
         overdue = False

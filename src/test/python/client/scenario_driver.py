@@ -151,7 +151,10 @@ async def perform(client, command):
         if command.get("renew"):
             call(client.renew_token)
         try:
-            call(client.append, command["write_to"], 0)
+            if command.get("as_many"):
+                call(client.append_many, {command["write_to"]: [0]})
+            else:
+                call(client.append, command["write_to"], 0)
             say(written=201)
         except tidemark.TidemarkError as error:
             say(written=error.status)

@@ -190,3 +190,42 @@ def test_a_redirect_is_named_and_not_followed(kind, relay, stream):
     with pytest.raises(tidemark.TidemarkError, match=f"308; it redirects to '{relay.url}/moved'") as moved:
         result(kind(relay.url).append(stream, 1))
     assert (moved.value.status, moved.value.stored, len(relay.requests)) == (308, "no", 1)
+
+
+def test_a_send_without_a_token_does_not_get_the_next_users(relay, stream):
+    asked = threading.Event()
+
+    def token():
+        asked.set()
+        return "bob" if any(tokens.ending for tokens in watched) else ""
+
+    client = tidemark.Client(relay.url, token=token)
+    watched = [client._session.run(_tokens_of)]
+    sent = client.send(stream, 1)
+    asked.wait()
+    client.renew_token()
+    with pytest.raises(tidemark.AccessDenied, match="its token is gone"):
+        sent.result()
+    assert relay.requests == []
+
+
+async def _tokens_of(session):
+    return session.connection.endpoint.tokens
+
+
+def test_a_take_that_is_answered_after_a_renewal_reaches_no_handler(relay, stream):
+    user = ["ann"]
+    client = tidemark.Client(relay.url, token=lambda: user[0])
+    client.append_all(stream, [1])
+    client.finish(stream)
+    handled_as = []
+
+    def renew_before_the_response(request):
+        if request.path.endswith("/take") and user == ["ann"]:
+            user[0] = "bob"
+            client.renew_token()
+        request.forward()
+
+    relay.rule = renew_before_the_response
+    client.consume(stream, "g", lambda _: handled_as.append(relay.requests[-1].headers["Authorization"]))
+    assert handled_as == ["Bearer bob"]

@@ -10,6 +10,7 @@ import { newProducer } from './producers.js';
 import { ask, streamsAddress } from './requests.js';
 import { lastMessageOf, pauseMs, sleep } from './retries.js';
 import { ISOLATES_CALLS } from './runtime.js';
+import { sourceOf } from './tokens.js';
 
 /** @import * as Api from '../../../../../packaging/npm/tidemark.js' */
 /** @import { WholeResponse } from './dispatch.js' */
@@ -88,7 +89,8 @@ async function sendParts(address, parts, call, producer) {
     const askedMs = await tryParts(address, open, () => ask(address, call.access, { method: 'POST', headers, body, until }));
     call.stored = 'no';
     if (isTimeout(open[0].failure) && timeouts++ === 0 && call.options.deadlineMs === undefined) call.until += tryMs(call.bytes) - tryMs(0);
-    open = open.filter(part => !part.appended && mayPass(part.failure));
+    const mayGainRight = failures === 0 && open.some(lacksRight) && await hasOtherToken(call);
+    open = open.filter(part => !part.appended && (mayPass(part.failure) || (mayGainRight && lacksRight(part))));
     const pause = Math.min(askedMs, Math.max(0, call.until - Date.now()) / 2) + pauseMs(failures) / 5;
     if (open.length === 0 || !(Date.now() + pause < call.until)) break;
     await sleep(pause);
@@ -96,6 +98,17 @@ async function sendParts(address, parts, call, producer) {
     if (Date.now() > call.until + TIMES.answer) break;
   }
   if (call.isOpen) settleParts(parts, call);
+}
+
+/** @param {Part} part */
+function lacksRight({ appended, failure, inDoubt }) {
+  return !appended && !inDoubt && failure?.status === 403;
+}
+
+/** @param {Call} call */
+async function hasOtherToken(call) {
+  const source = sourceOf(call.access.token);
+  return await source?.otherThan(await source.current().catch(() => undefined)) !== undefined;
 }
 
 /**

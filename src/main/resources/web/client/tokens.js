@@ -14,6 +14,8 @@ const EXPIRED_TRIES_MAX = 30;
 const EXPIRED_PAUSE_MS = 1_000;
 /** The form of RFC 6750. A token of another form is still sent, because a tokens file can have the hash of any text. */
 const USUAL_TOKEN = /^[\w.~+/-]+=*$/;
+/** A longer text of another form is an error page, and may not fit into a request. */
+const UNUSUAL_CHARS_MAX = 1000;
 /** No header can have these characters. */
 export const UNSENDABLE = /[^\t -~\x80-\xff]/;
 
@@ -137,7 +139,7 @@ export function recheckMs(waitedMs) {
  */
 export function pauseAfterRefusal(source, problem, refusals) {
   if (refusals === 1) return 0;
-  const mayBeExpired = !/^the token isn't valid: (?!.*expired)/.test(problem.detail ?? '');
+  const mayBeExpired = !/^the token isn't valid: (?!.*(expired|isn't a signed))/.test(problem.detail ?? '');
   return source.hasWorked && mayBeExpired && refusals <= EXPIRED_TRIES_MAX ? EXPIRED_PAUSE_MS : undefined;
 }
 
@@ -167,6 +169,7 @@ async function newToken(source) {
     clearTimeout(timer);
   }
   if (typeof text !== 'string') throw tokenFailure('it must return a string');
-  if (UNSENDABLE.test(text.trim()) || text.trim().startsWith('<')) throw tokenFailure();
+  const isPage = text.trim().startsWith('<') || (text.length > UNUSUAL_CHARS_MAX && !USUAL_TOKEN.test(text.trim()));
+  if (UNSENDABLE.test(text.trim()) || isPage) throw tokenFailure();
   return text.trim();
 }

@@ -16,8 +16,10 @@ final class Credentials {
     /** The form of RFC 6750. A token of another form is still sent, because a tokens file can have the hash of any text. */
     private static final String USUAL_TOKEN = "[\\w.~+/-]+=*";
 
-    private static final Pattern NOT_EXPIRED = Pattern.compile("the token isn't valid: (?!.*expired)");
+    private static final Pattern NOT_EXPIRED = Pattern.compile("the token isn't valid: (?!.*(expired|isn't a signed))");
     private static final int EXPIRED_TRIES_MAX = 30;
+    /** A longer text of an unusual form is an error page, and may not fit into a request. */
+    private static final int UNUSUAL_CHARS_MAX = 1_000;
     /** Least time between two calls of a supplier whose token is valid, but lacks a right. */
     private static final long RECHECK_MS_MIN = 1_000;
 
@@ -28,6 +30,8 @@ final class Credentials {
     // written under this lock
     private volatile @Nullable String token;
     private long nextRecheckNs = System.nanoTime();
+    /** Number of calls of {@link #drop} that wait. The supplier has the next user's token then. */
+    private int ending;
 
     /** @param token null if there is none, or if the source supplies it */
     Credentials(@Nullable String token, @Nullable Supplier<String> source) {
@@ -53,6 +57,13 @@ final class Credentials {
      */
     synchronized @Nullable String after(@Nullable String refused) {
         if (source != null && (token == null || token.equals(refused))) {
+            if (ending > 0) {
+                throw TidemarkException.of(
+                        TidemarkException.NO_TOKEN,
+                        "this call was made before renewToken(), and its token is gone",
+                        false,
+                        null);
+            }
             token = ask(source);
         }
         return token;
@@ -76,10 +87,22 @@ final class Credentials {
         }
     }
 
-    /** Drops the token, and reports that to the listeners. */
-    void drop() {
+    /**
+     * Drops the token, and reports that to the listeners.
+     *
+     * @param awaitEarlier waits for the calls that may still use the token. They get no other
+     */
+    void drop(Runnable awaitEarlier) {
         synchronized (this) {
-            token = null;
+            ending++;
+        }
+        try {
+            awaitEarlier.run();
+        } finally {
+            synchronized (this) {
+                ending--;
+                token = null;
+            }
         }
         listeners.forEach(Runnable::run);
     }
@@ -122,7 +145,10 @@ final class Credentials {
         } catch (RuntimeException e) {
             throw TidemarkException.of(TidemarkException.NO_TOKEN, "can't get a token: " + Reasons.of(e), true, e);
         }
-        if (fresh == null || !fresh.matches(TOKEN) || fresh.startsWith("<")) {
+        if (fresh == null
+                || !fresh.matches(TOKEN)
+                || fresh.startsWith("<")
+                || (fresh.length() > UNUSUAL_CHARS_MAX && !fresh.matches(USUAL_TOKEN))) {
             throw noToken();
         }
         return fresh;

@@ -209,7 +209,9 @@ final class FollowConnection {
     }
 
     static boolean isTransient(TidemarkException error) {
-        return error.retryable() || NetworkRules.isOutlasted(error.status());
+        return error.retryable()
+                || error.type().equals(TidemarkException.NO_TOKEN)
+                || NetworkRules.isOutlasted(error.status());
     }
 
     private TidemarkException broken(HttpClient client, IOException e) {

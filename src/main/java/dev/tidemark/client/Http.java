@@ -64,10 +64,6 @@ final class Http {
     /** The transport of small calls; null if the JDK's client makes all calls. */
     private final @Nullable SocketHttpClient sockets;
 
-    Http(URI base, Credentials credentials, @Nullable HttpClient client) {
-        this(base, credentials, NetworkRules.USUAL, client);
-    }
-
     Http(URI base, Credentials credentials, NetworkRules rules, @Nullable HttpClient client) {
         this(base, credentials, rules, client == null, client == null ? fresh() : client);
     }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -68,6 +69,18 @@ final class ManyParts {
         if (parts.isEmpty()) {
             throw new IllegalArgumentException("nothing to append");
         }
+    }
+
+    /** Opens the parts that a token with more rights may store, if there are any and {@code hasOtherToken} agrees. */
+    boolean reopenForbidden(BooleanSupplier hasOtherToken) {
+        List<Part> forbidden = parts.stream()
+                .filter(part -> !part.isOpen() && !part.inDoubt && part.failure != null && part.failure.status() == 403)
+                .toList();
+        boolean reopens = !forbidden.isEmpty() && hasOtherToken.getAsBoolean();
+        if (reopens) {
+            forbidden.forEach(part -> part.failure = null);
+        }
+        return reopens;
     }
 
     long bytes() {

@@ -38,16 +38,27 @@ final class ManyWriter {
                     .header("Producer-Id", id)
                     .header("Producer-Epoch", Long.toString(epoch++))
                     .header("Producer-Seq", "0");
-            var unused = retryPolicy.append(
-                    parts.bytes(),
-                    false,
-                    within -> parts.tryOpen(body ->
-                            http.call(request.POST(new BytesBody(body)), within).body()));
+            try {
+                send(parts, request);
+            } catch (TidemarkException refused) {
+                if (!parts.reopenForbidden(() -> http.credentials.hasOtherThan(http.credentials.current()))) {
+                    throw refused;
+                }
+                send(parts, request);
+            }
         } catch (TidemarkException last) {
             throw parts.failure(last);
         } finally {
             oneAtATime.unlock();
         }
         return parts.result();
+    }
+
+    private void send(ManyParts parts, HttpRequest.Builder request) {
+        var unused = retryPolicy.append(
+                parts.bytes(),
+                false,
+                within -> parts.tryOpen(body ->
+                        http.call(request.POST(new BytesBody(body)), within).body()));
     }
 }

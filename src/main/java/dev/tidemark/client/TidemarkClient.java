@@ -238,7 +238,7 @@ public final class TidemarkClient implements AutoCloseable {
 
     /**
      * Drops the supplier's token, and moves subscriptions and workers to the next one. Call this when the user or the user's rights have changed. It first
-     * waits for earlier calls of {@link Producer#send}, which keep the earlier token.
+     * waits for earlier calls of {@link Producer#send}, which keep the earlier token, or fail without it.
      *
      * @throws IllegalStateException if the client has no {@link Builder#token(Supplier) supplier}
      */
@@ -246,8 +246,7 @@ public final class TidemarkClient implements AutoCloseable {
         if (!http.credentials.isRenewable()) {
             throw new IllegalStateException("renewToken needs a client with a supplier of tokens");
         }
-        resources.buffer.await(null);
-        http.credentials.drop();
+        http.credentials.drop(() -> resources.buffer.await(null));
     }
 
     // ---- writing

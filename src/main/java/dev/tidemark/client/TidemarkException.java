@@ -96,7 +96,15 @@ public final class TidemarkException extends RuntimeException {
     static TidemarkException stillNoStream(String stream, Duration waited) {
         String detail = "there is no stream '" + stream + "' after " + Reasons.time(waited)
                 + "; it may have expired, or the token may not read it";
-        return new TidemarkException(404, "urn:tidemark:problem:not_found", detail, false, null, 0, null, null);
+        return new TidemarkException(
+                404,
+                "urn:tidemark:problem:not_found",
+                detail,
+                /* retryable= */ false,
+                /* stored= */ null,
+                0,
+                /* fields= */ null,
+                /* cause= */ null);
     }
 
     /**
@@ -131,7 +139,14 @@ public final class TidemarkException extends RuntimeException {
         } catch (JsonFields.Malformed e) {
             String detail = "the server, or something before it, answered with HTTP status " + status + way;
             return new TidemarkException(
-                    status, "about:blank", detail, NetworkRules.passes(status), null, retryAfterMs, null, null);
+                    status,
+                    "about:blank",
+                    detail,
+                    NetworkRules.passes(status),
+                    /* stored= */ null,
+                    retryAfterMs,
+                    /* fields= */ null,
+                    /* cause= */ null);
         }
     }
 

@@ -80,6 +80,9 @@ final class AddedHeaders {
             throw Problem.badRequest(
                     "the header '" + Headers.SENDER + "' must be empty, because the server fills in its value");
         }
+        if (kept != null) {
+            TraceState.shorten(headers);
+        }
         return Headers.join(Headers.strip(event.type()), headers);
     }
 }

@@ -64,7 +64,6 @@ public record BodyOptions(
             throw BodyReading.storedNothing(e.with("parameter", "headers"));
         }
         kept.keySet().removeIf(name -> !name.equals(Headers.SENDER) && !headers.contains(name));
-        TraceState.shorten(kept);
         return kept;
     }
 }

@@ -10,6 +10,7 @@ import dev.tidemark.cli.FakeServer.Answer;
 import dev.tidemark.cli.FakeServer.Request;
 import dev.tidemark.client.wire.Ids;
 import dev.tidemark.client.wire.JsonFields;
+import dev.tidemark.client.wire.NetworkRules;
 import dev.tidemark.support.Waiting;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -210,7 +211,7 @@ class DirectIT {
         "http://lb, file://node, false"
     })
     void onlySomeAddressesWouldGetTheToken(String own, String named, boolean used) {
-        Http http = new Http(URI.create(own), new Credentials("secret", null), null);
+        Http http = new Http(URI.create(own), new Credentials("secret", null), NetworkRules.USUAL, null);
         assertEquals(used, new Nodes(http, Time.SYSTEM, true).at(named) != null);
         assertEquals(null, new Nodes(http, Time.SYSTEM, false).at(named));
     }

@@ -2,6 +2,7 @@ package dev.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.cli.FakeServer;
 import dev.tidemark.cli.FakeServer.Answer;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
@@ -139,5 +142,29 @@ class RefusalsIT {
         }
         assertEquals(List.of("a", "b"), released);
         assertEquals(List.of("this older server counts a delivery for 1 untried events"), warnings);
+    }
+
+    @Test
+    void aSendWithoutATokenDoesNotGetTheNextUsers() throws Exception {
+        try (FakeServer server = new FakeServer()) {
+            CountDownLatch wasAsked = new CountDownLatch(1);
+            Thread signingIn = Thread.currentThread();
+            AtomicBoolean signsIn = new AtomicBoolean();
+            TidemarkClient client = TidemarkClient.builder(server.url())
+                    .token(() -> {
+                        wasAsked.countDown();
+                        // The thread waits only in renewToken.
+                        return signsIn.get() && signingIn.getState() != Thread.State.RUNNABLE ? "bob" : "";
+                    })
+                    .build();
+            server.answer(request -> EXPIRED);
+            var sent = client.producer("room").send(NewEvent.json("1"));
+            wasAsked.await();
+            signsIn.set(true);
+            client.renewToken();
+            signsIn.set(false);
+            String message = assertThrows(CompletionException.class, sent::join).getMessage();
+            assertTrue(message.contains("its token is gone"), message);
+        }
     }
 }

@@ -50,7 +50,8 @@ import org.opentest4j.TestAbortedException;
  * command needs it.
  *
  * <p>With {@code bytes}, an event's line has its exact payload in Base64. Once a {@code write_gate} opens, the same client appends to {@code write_to} beside
- * the command, and prints the status as {@code written}. With {@code renew}, it renews its token first. With {@code shows_calls}, each call of the
+ * the command, and prints the status as {@code written}. With {@code renew}, it renews its token first. With {@code as_many}, it uses the
+ * call for many streams. With {@code shows_calls}, each call of the
  * token function prints {@code asked}.
  *
  * <p>Each of the {@code calls} is a stream and a text, and appends an array of that text. Of n callers, each makes every nth call and waits

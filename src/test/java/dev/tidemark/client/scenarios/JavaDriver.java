@@ -180,7 +180,11 @@ public final class JavaDriver {
             client.renewToken();
         }
         try {
-            client.producer(command.getString("write_to")).append(NewEvent.json("0"));
+            if (command.getBoolean("as_many", false)) {
+                client.appendMany(Map.of(command.getString("write_to"), List.of(NewEvent.json("0"))));
+            } else {
+                client.producer(command.getString("write_to")).append(NewEvent.json("0"));
+            }
             OUT.println(JsonObject.of("written", 201));
         } catch (TidemarkException e) {
             OUT.println(JsonObject.of("written", e.status()));

@@ -132,7 +132,12 @@ class TokenScenariosIT {
             Files.createFile(gate);
             Waiting.await().until(() -> server.status(stream, expiring) == 401);
             awaitCalls(way, 5);
-            for (String page : List.of("Bad Gateway", "", "<html>\r\n<body>502</body>\r\n</html>")) {
+            for (String page : List.of(
+                    "Bad Gateway",
+                    "",
+                    "Bad Gateway ".repeat(1_500),
+                    "login.example.org",
+                    "<html>\r\n<body>502</body>\r\n</html>")) {
                 way.supply(page);
                 awaitCalls(way, 1);
             }
@@ -231,6 +236,21 @@ class TokenScenariosIT {
             way.begin(stream, "write_gate", gate, "write_to", stream + "-out", "others", 0);
             way.awaitEvent(0);
             way.supply(server.token("ada", "consume:" + stream + " append:" + stream + "-out", HOUR_S));
+            Files.createFile(gate);
+            assertEquals(201, way.written());
+            assertEquals(List.of(0), finish(way, stream));
+        });
+    }
+
+    @Test
+    void aPartOfAnAppendToManyStreamsGetsNewRightsWithoutARenewal() {
+        each("creates", (way, stream) -> {
+            append(stream, 0);
+            way.supply(server.token("ada", "consume:" + stream + " append:" + stream + "-out", HOUR_S));
+            Path gate = folder.resolve("creates-" + way.name);
+            way.begin(stream, "write_gate", gate, "write_to", stream + "-out", "as_many", true, "others", 0);
+            way.awaitEvent(0);
+            way.supply(server.token("ada", "consume:" + stream + " write:" + stream + "-out", HOUR_S));
             Files.createFile(gate);
             assertEquals(201, way.written());
             assertEquals(List.of(0), finish(way, stream));
