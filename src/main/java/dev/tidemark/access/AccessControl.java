@@ -104,14 +104,9 @@ public final class AccessControl {
         reload();
     }
 
-    /** An instance that allows everybody everything. */
-    public static AccessControl open(Vertx vertx, Clock clock) {
-        return new AccessControl(null, null, vertx, clock);
-    }
-
     /** Access control that knows only {@link #ownToken}. */
     public static AccessControl closed(Vertx vertx, Clock clock) {
-        return new AccessControl(false, null, null, vertx, clock);
+        return new AccessControl(/* open= */ false, /* tokens= */ null, /* jwt= */ null, vertx, clock);
     }
 
     public boolean isOpen() {

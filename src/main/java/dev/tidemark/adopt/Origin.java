@@ -35,6 +35,8 @@ enum Origin {
         }
         Position last = key.last();
         boolean unchanged = key.length() == 0 && last.hasTime() && last.ms() < createdMs;
-        return unchanged ? ReadPosition.START : new ReadPosition(null, 0, 1, false, true, true);
+        return unchanged
+                ? ReadPosition.START
+                : new ReadPosition(null, 0, 1, /* lost= */ false, /* begun= */ true, /* wasAbsent= */ true);
     }
 }

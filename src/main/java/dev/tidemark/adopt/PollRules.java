@@ -147,7 +147,13 @@ final class PollRules {
         ReadPosition from = at.with(next, lost);
         // Nothing was read yet, so whatever has gone before that isn't a loss.
         boolean first = at.anchor() == null && !lost;
-        return take(first ? new ReadPosition(null, next - 1, next, false, true, false) : from, entries, 0);
+        return take(
+                first
+                        ? new ReadPosition(
+                                null, next - 1, next, /* lost= */ false, /* begun= */ true, /* wasAbsent= */ false)
+                        : from,
+                entries,
+                0);
     }
 
     private static PollResult take(ReadPosition from, List<SourceEntry> entries, long gone) {

@@ -54,7 +54,8 @@ final class PolledBatch {
         if (before.isOwed()) {
             long last = EntryCount.unknown(Math.max(before.ordinal(), readPosition.next()));
             batch.lose(readPosition.ordinal(), last, batch.lastCount(), before.owed());
-            batch.readPosition = new ReadPosition(readPosition.anchor(), last, last + 1, false, true, true);
+            batch.readPosition = new ReadPosition(
+                    readPosition.anchor(), last, last + 1, /* lost= */ false, /* begun= */ true, /* wasAbsent= */ true);
             batch.progress = new Progress(batch.reached, last, before.owed(), null);
         }
         return batch;

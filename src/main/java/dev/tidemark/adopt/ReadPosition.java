@@ -32,7 +32,13 @@ record ReadPosition(@Nullable Anchor anchor, long ordinal, long next, boolean lo
     }
 
     static ReadPosition after(@Nullable Anchor anchor, long ordinal) {
-        return new ReadPosition(anchor, ordinal, EntryCount.plus(ordinal, 1), false, true, false);
+        return new ReadPosition(
+                anchor,
+                ordinal,
+                EntryCount.plus(ordinal, 1),
+                /* lost= */ false,
+                /* begun= */ true,
+                /* wasAbsent= */ false);
     }
 
     /** The same position, with another ordinal for the next entry. */

@@ -140,17 +140,7 @@ public interface ArchiveReader {
     /** Begins a copy of everything above a position, for a store elsewhere. Reads nothing yet. */
     ArchiveCopy copy(Position after);
 
-    /**
-     * Reads the tier's segment for events that are no longer on the local disk.
-     *
-     * @return a supplier of the bytes of the segment with the next event above a position, ending with an empty array;
-     *     null if {@link #copy} has that event
-     */
-    default @Nullable Supplier<byte[]> copiedSegment(Position after) {
-        return null;
-    }
-
-    /** The same as {@link #copiedSegment}, with blanks for erased events, and a hole for each damaged part. */
+    /** The same as {@link #copiedPlainSegment}, with blanks for erased events, and a hole for each damaged part. */
     default @Nullable Supplier<byte[]> copiedBlankedSegment(Position after, Erasure erasure) {
         return null;
     }
@@ -168,7 +158,12 @@ public interface ArchiveReader {
         return ArchiveCopy.lostBefore(after, copy(after).next(1).excerpts());
     }
 
-    /** The same as {@link #copiedSegment}, with each event of a block as an excerpt of its own. */
+    /**
+     * Reads the tier's segment for events that are no longer on the local disk, with each event of a block as an excerpt.
+     *
+     * @return a supplier of the bytes of the segment with the next event above a position, ending with an empty array;
+     *     null if {@link #copy} has that event
+     */
     default @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
         return null;
     }

@@ -55,18 +55,6 @@ public final class Catalog {
     /**
      * @param defaults settings of a stream that chose nothing
      * @param random for generations; must not repeat over restarts
-     */
-    public Catalog(
-            RecordStore store,
-            FormatGate formats,
-            StreamSettings defaults,
-            Clock clock,
-            RandomGenerator random,
-            CallerContext callers) {
-        this(store, formats, defaults, List.of(), 0, clock, random, callers);
-    }
-
-    /**
      * @param byName the rules that assign lifetimes to new streams
      * @param lastLoss the {@link StreamRecord#afterLoss} of new streams
      */

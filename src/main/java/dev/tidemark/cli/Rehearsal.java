@@ -49,9 +49,9 @@ final class Rehearsal {
                 new ByteArrayInputStream("1\ntext\n".getBytes(StandardCharsets.UTF_8)),
                 OutputStream.nullOutputStream(),
                 OutputStream.nullOutputStream(),
-                false,
-                false,
-                false);
+                /* inIsTerminal= */ false,
+                /* outIsTerminal= */ false,
+                /* errIsTerminal= */ false);
         int unused = Main.run(command, nobody);
     }
 

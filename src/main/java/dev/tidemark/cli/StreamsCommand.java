@@ -63,7 +63,7 @@ final class StreamsCommand implements Runnable {
 
     @Override
     public void run() {
-        list(false, null, null);
+        list(/* asked= */ false, /* prefix= */ null, /* sort= */ null);
     }
 
     @Command(

@@ -205,12 +205,12 @@ final class VerifyCommand implements Callable<Integer> {
         BackupCheck check = new BackupCheck(store);
         checked = inShard.strip();
         long damagesBefore = damages;
-        check.unrecorded(stream).forEach(what -> finding(true, "damage", null, null, what));
+        check.unrecorded(stream).forEach(what -> damage("damage", what));
         long before = queues;
         int found = check.run(stream, this::checked);
         found += check.runDeleted(stream, this::checkedDeleted, what -> {
             checked = "";
-            finding(true, "damage", null, null, what);
+            damage("damage", what);
         });
         if (found == 0 && queues == before) {
             return damages > damagesBefore || (stream == null && (check.isOfShard() || !inShard.isEmpty()));
@@ -242,7 +242,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void printResult(BackupCheck.Checked backedUp) {
         Generation generation = backedUp.stream().generation();
-        backedUp.damage().forEach(what -> finding(true, "damage", null, null, what));
+        backedUp.damage().forEach(what -> damage("damage", what));
         end(
                 backedUp.segments(),
                 backedUp.events(),
@@ -266,7 +266,7 @@ final class VerifyCommand implements Callable<Integer> {
                         .toList()
                 : List.of(Arguments.stream(only));
         if (!unlisted.isEmpty()) {
-            finding(true, "unchecked", null, null, unlisted);
+            damage("unchecked", unlisted);
         }
         for (String name : names) {
             try {
@@ -299,7 +299,7 @@ final class VerifyCommand implements Callable<Integer> {
             streams--;
             terminal.note(name + " has expired or was deleted during this run");
         } else {
-            finding(true, "unchecked", null, null, String.valueOf(why));
+            damage("unchecked", String.valueOf(why));
         }
     }
 
@@ -369,6 +369,10 @@ final class VerifyCommand implements Callable<Integer> {
      * @param damage false if the finding is only for information
      * @param file name of the file, or null
      */
+    private void damage(String kind, String what) {
+        finding(true, kind, /* file= */ null, /* event= */ null, what);
+    }
+
     private void finding(boolean damage, String kind, @Nullable String file, @Nullable String event, String what) {
         if (damage) {
             damages++;

@@ -319,11 +319,6 @@ public final class BackPressure extends ChannelDuplexHandler {
         return admits(!bodyWaits, steps >= STEPS_PER_SLICE, in);
     }
 
-    /** True if a frame may be decoded. */
-    public boolean admitsFrame(ByteBuf in) {
-        return admitsFrame(false, in);
-    }
-
     /** @param hasRoom true if a response may be written although the buffer is full */
     public boolean admitsFrame(boolean hasRoom, ByteBuf in) {
         return admits(hasRoom || channel.isWritable(), steps >= STEPS_PER_SLICE, in);

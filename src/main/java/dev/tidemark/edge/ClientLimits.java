@@ -33,11 +33,6 @@ public final class ClientLimits {
     /** Time at which a client has paid for all its bytes, at the speed that is allowed. */
     private final Map<String, Long> paidNs = new ConcurrentHashMap<>();
 
-    /** @param bytesPerSecond bytes of requests and responses; {@link #NONE} for no limit */
-    public ClientLimits(int subscriptionsMax, long bytesPerSecond, Clock clock) {
-        this(subscriptionsMax, bytesPerSecond, new FilterLimit(FilterLimit.DEFAULT), clock);
-    }
-
     public ClientLimits(int subscriptionsMax, long bytesPerSecond, FilterLimit filters, Clock clock) {
         this.filters = filters;
         this.subscriptionsMax = subscriptionsMax;

@@ -68,11 +68,6 @@ public final class ConnectionMemory {
         this.clock = clock;
     }
 
-    /** A memory whose clients have no limit on the heap. */
-    public ConnectionMemory(long bytesMax, LongSupplier taken, Clock clock) {
-        this(bytesMax, taken, ClientMemory.unlimited(), clock);
-    }
-
     /** True if followers must get nothing until others have read their output. */
     public boolean isNearlyFull() {
         return nearlyFull;

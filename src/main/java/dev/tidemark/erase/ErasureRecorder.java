@@ -184,7 +184,7 @@ public final class ErasureRecorder implements EraseCalls {
                 ? null
                 : new Cursor(stream.id().generation(), EventId.firstAbove(bound)).toString();
         return ports.reads()
-                .scan(stream.name(), new ReadRequest(null, before, null, null, 2, true, View.LIVE, true))
+                .scan(stream.name(), ReadRequest.newest(2, View.LIVE).endingBefore(before))
                 .compose(scan -> FirstEvent.find(scan, true));
     }
 

@@ -48,11 +48,11 @@ public final class Erasures {
 
     /** Erases the events before an id or a cursor, and none that a read after that cursor returns. */
     public Future<Result> before(StreamName name, String id) {
-        return old(name, new ReadRequest(null, Cursor.withoutFloors(id), null, null, 1, true, View.LIVE, true));
+        return old(name, ReadRequest.newest(1, View.LIVE).endingBefore(Cursor.withoutFloors(id)));
     }
 
     public Future<Result> before(StreamName name, long timeMs) {
-        return old(name, new ReadRequest(null, null, null, timeMs, 1, true, View.LIVE, true));
+        return old(name, ReadRequest.newest(1, View.LIVE).between(null, timeMs));
     }
 
     private Future<Result> old(StreamName name, ReadRequest newest) {

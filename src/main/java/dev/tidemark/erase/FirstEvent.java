@@ -26,11 +26,6 @@ final class FirstEvent {
         }
     }
 
-    /** The first event of a scan; {@link Position#ZERO} if there is none. A falling read skips a finish. */
-    static Future<Position> event(Reads.Scan scan, boolean isFalling) {
-        return find(scan, isFalling).map(Found::event);
-    }
-
     /** Like {@link #event}, with the damage before that event. */
     static Future<Found> find(Reads.Scan scan, boolean isFalling) {
         return find(scan, isFalling, Position.ZERO);

@@ -72,28 +72,6 @@ public final class Headers {
     }
 
     /**
-     * One value in a stored type; null if the event lacks that header.
-     *
-     * @param name as {@link #name} returns it
-     */
-    public static @Nullable String value(String type, String name) {
-        // Each round begins at the brace or comma before a name.
-        for (int at = type.length() - bytes(type); at < type.length() - 1; ) {
-            int nameEnd = type.indexOf('"', at + 2);
-            int end = nameEnd + 3;
-            while (type.charAt(end) != '"') {
-                end += type.charAt(end) == '\\' ? 2 : 1;
-            }
-            if (nameEnd - at - 2 == name.length() && type.startsWith(name, at + 2)) {
-                byte[] quoted = type.substring(nameEnd + 2, end + 1).getBytes(StandardCharsets.US_ASCII);
-                return text(new JsonScanner(quoted), 0, quoted.length);
-            }
-            at = end + 1;
-        }
-        return null;
-    }
-
-    /**
      * A name in lower case.
      *
      * @throws Problem bad request, if no header can have that name

@@ -172,10 +172,6 @@ final class StreamFold {
     /** Read by any thread. */
     private volatile FoldStatus status = FoldStatus.NONE;
 
-    StreamFold(LiveStream stream, ArchiveAppender archive) {
-        this(stream, archive, new Lane() {});
-    }
-
     StreamFold(LiveStream stream, ArchiveAppender archive, Lane lane) {
         this.stream = stream;
         this.archive = archive;

@@ -35,22 +35,6 @@ public record Claim(
         @Nullable Position position,
         boolean dropsBlanks) {
 
-    /** Creates a claim that delivers blanks like other events. */
-    public Claim(
-            Kind kind,
-            String consumer,
-            List<Position> ids,
-            Position from,
-            int max,
-            long bytesMax,
-            long idleMsMin,
-            boolean counts,
-            @Nullable Long deliveries,
-            @Nullable Long givenMs,
-            @Nullable Position position) {
-        this(kind, consumer, ids, from, max, bytesMax, idleMsMin, counts, deliveries, givenMs, position, false);
-    }
-
     /** Selects the events that are claimed. */
     public enum Kind {
         /** The listed events that are pending. */

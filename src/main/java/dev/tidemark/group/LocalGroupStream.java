@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class LocalGroupStream implements GroupStream {
 
     private static final SubscribeRequest FROM_NOW =
-            new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
+            SubscribeRequest.startingAfter("latest", View.SEALED, SubscribeRequest.Slow.SKIP);
 
     /** Pause before a subscription that has ended is started again. */
     private static final long RESUBSCRIBE_MS = 250;
@@ -77,7 +77,7 @@ public final class LocalGroupStream implements GroupStream {
 
     /** Builds the request for all final events after a cursor or an id. */
     private static ReadRequest after(String after) {
-        return new ReadRequest(after, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        return ReadRequest.all(View.SEALED).startingAfter(after);
     }
 
     @Override

@@ -124,7 +124,7 @@ final class StreamWriter {
                 ready.once(),
                 null,
                 ready.connection(),
-                false,
+                /* archived= */ false,
                 null,
                 Map.of(),
                 WriterOrder.ANY);
@@ -141,7 +141,7 @@ final class StreamWriter {
                 part.once(),
                 null,
                 part.connection(),
-                false,
+                /* archived= */ false,
                 null,
                 part.lifetimes(),
                 WriterOrder.ANY);

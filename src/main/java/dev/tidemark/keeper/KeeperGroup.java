@@ -82,11 +82,6 @@ public final class KeeperGroup implements Keepers, Appends, FoldCallbacks, Strip
         newKeeper = archive -> new Keeper(clock, connector, archive, reservation, limits, memory, counters);
     }
 
-    /** Starts the keepers; completes when all are connected, fails if one can't connect now. */
-    public Future<Void> start(ArchivedState archive) {
-        return start(archive, Durability.UNKNOWN);
-    }
-
     /** Starts the keepers of a shard. */
     public Future<Void> start(ArchivedState archive, Durability durability) {
         keepers = Stream.generate(() -> newKeeper.apply(archive))

@@ -147,11 +147,6 @@ public record LiveLogKeys(String prefix) {
         return to.append(prefix).append(":{").append(stream.redisName()).append("}:archived");
     }
 
-    /** The value of {@link #archived}: the watermark as event id and as entry id, and the generation. */
-    public static String seamText(StreamId stream, Position watermark) {
-        return seamText(stream, watermark, new StringBuilder()).toString();
-    }
-
     /** Appends {@link #seamText(StreamId, Position)}, and returns {@code to}. */
     public static StringBuilder seamText(StreamId stream, Position watermark, StringBuilder to) {
         EventId.of(watermark).appendTo(to).append(' ');

@@ -18,15 +18,6 @@ public interface StripeAppender extends LiveLogReader {
      */
     Future<Void> append(StripeId stripe, NewEntries entries);
 
-    /**
-     * Appends an entry for each event, to a stripe without packs.
-     *
-     * @param events in rising order of their entry ids
-     */
-    default Future<Void> append(StripeId stripe, List<Event> events) {
-        return append(stripe, NewEntries.plain(events));
-    }
-
     /** Puts the events of an append into the form in which they are stored now. */
     default NewEntries entries(StripeId stripe, List<Event> events, long packedBefore) {
         return new NewEntries(events, List.of(), packedBefore);

@@ -30,6 +30,11 @@ public record ReadPage(
         this(events, gaps, cursor, end, bounded, complete, Skipped.NONE);
     }
 
+    /** The last page of a read whose next events can't be reached. */
+    public static ReadPage unreachable(Cursor cursor) {
+        return new ReadPage(List.of(), List.of(), cursor, /* end= */ true, /* bounded= */ false, /* complete= */ false);
+    }
+
     public ReadPage {
         events = List.copyOf(events);
         gaps = List.copyOf(gaps);

@@ -47,6 +47,35 @@ public record ReadRequest(
         this(after, before, fromMs, toMs, limit, descending, view, continueOnGap, null);
     }
 
+    /** All events, oldest first. Like the other named starts, it continues after a gap. */
+    public static ReadRequest all(View view) {
+        return oldest(Long.MAX_VALUE, view);
+    }
+
+    public static ReadRequest oldest(long limit, View view) {
+        return inOrder(false, limit, view);
+    }
+
+    public static ReadRequest newest(long limit, View view) {
+        return inOrder(true, limit, view);
+    }
+
+    public static ReadRequest inOrder(boolean descending, long limit, View view) {
+        return new ReadRequest(null, null, null, null, limit, descending, view, true);
+    }
+
+    public ReadRequest startingAfter(@Nullable String start) {
+        return new ReadRequest(start, before, fromMs, toMs, limit, descending, view, continueOnGap, filter);
+    }
+
+    public ReadRequest endingBefore(@Nullable String end) {
+        return new ReadRequest(after, end, fromMs, toMs, limit, descending, view, continueOnGap, filter);
+    }
+
+    public ReadRequest between(@Nullable Long firstMs, @Nullable Long endMs) {
+        return new ReadRequest(after, before, firstMs, endMs, limit, descending, view, continueOnGap, filter);
+    }
+
     /**
      * Returns the same range with a filter. The limit is removed, because only the caller knows how many events match.
      */

@@ -127,14 +127,6 @@ public final class StreamReads implements Reads, Audits.Port {
             ToLongFunction<LiveStream> behind,
             Clock clock) {}
 
-    public StreamReads(Ports ports) {
-        this(ports, ReadLimits.DEFAULT);
-    }
-
-    public StreamReads(Ports ports, ReadLimits limits) {
-        this(ports, limits, ClientMemory.unlimited());
-    }
-
     public StreamReads(Ports ports, ReadLimits limits, ClientMemory memory) {
         this.memory = memory;
         this.ports = ports;
@@ -355,8 +347,8 @@ public final class StreamReads implements Reads, Audits.Port {
         int events = Math.toIntExact(range.limit());
         // A PositionRange from zero begins at the earliest event, and is silent about events that retention has
         // removed. This method must report those too, so such a read starts from a cursor at zero instead.
-        ReadRequest fromZero = new ReadRequest(
-                source.cursor(Position.ZERO).toString(), null, null, null, events, false, View.SEALED, true);
+        ReadRequest fromZero = ReadRequest.oldest(events, View.SEALED)
+                .startingAfter(source.cursor(Position.ZERO).toString());
         Supplier<Future<ReadPage>> opened = () -> (range.after().equals(Position.ZERO) && !range.descending()
                         ? RangeRead.start(source, fromZero)
                         : RangeRead.start(source, range))

@@ -15,6 +15,16 @@ import org.jspecify.annotations.Nullable;
  * @param slow the treatment of a subscriber that can't keep up
  */
 public record SubscribeRequest(@Nullable String after, int tail, View view, boolean closeOnGap, Slow slow) {
+    /** A subscription that reports gaps, and continues after them. */
+    public static SubscribeRequest startingAfter(@Nullable String after, View view, Slow slow) {
+        return new SubscribeRequest(after, -1, view, false, slow);
+    }
+
+    /** The same subscription with another start. */
+    public SubscribeRequest resumedAfter(@Nullable String start) {
+        return new SubscribeRequest(start, -1, view, closeOnGap, slow);
+    }
+
     /** The treatment of a subscriber that can't keep up. */
     public enum Slow {
         /** Serve the subscriber from storage at its own pace. */

@@ -86,7 +86,7 @@ public abstract class SubscriptionWrapper implements Subscription, Subscriber {
 
     /** The request with which a replacement goes on at the subscriber's cursor. */
     protected final SubscribeRequest atCursor(SubscribeRequest first) {
-        return new SubscribeRequest(cursor().toString(), -1, first.view(), first.closeOnGap(), first.slow());
+        return first.resumedAfter(cursor().toString());
     }
 
     /** The stream that the subscriber follows; null before the first hello. */

@@ -25,7 +25,7 @@ public record TailEntry(
     private static final int FRAME_BYTES = 256;
 
     static TailEntry failed(StreamName name, Throwable failure) {
-        return new TailEntry(name, null, null, false, failure);
+        return new TailEntry(name, null, null, /* isFinished= */ false, failure);
     }
 
     /** Builds the entry for a tail, and counts the unread events. */

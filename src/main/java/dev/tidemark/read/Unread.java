@@ -23,7 +23,7 @@ public record Unread(int count, boolean complete) {
     /** Counts as {@link Reads#unread} does, but always opens the stream. */
     public static Future<Unread> read(
             Reads reads, StreamName name, @Nullable String after, Position through, View view) {
-        return reads.scan(name, new ReadRequest(after, null, null, null, MAX, false, view, true))
+        return reads.scan(name, ReadRequest.oldest(MAX, view).startingAfter(after))
                 .compose(scan -> NONE.plusScan(scan, through, after == null));
     }
 

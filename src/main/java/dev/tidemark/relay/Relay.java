@@ -96,7 +96,7 @@ final class Relay {
             return;
         }
         SubscribeRequest latest =
-                new SubscribeRequest(Relays.LATEST, -1, key.view, false, SubscribeRequest.Slow.ARCHIVE);
+                SubscribeRequest.startingAfter(Relays.LATEST, key.view, SubscribeRequest.Slow.ARCHIVE);
         Relays.attempt(() -> relays.upstream.start(key.stream.name(), latest))
                 .map(start -> {
                     if (!start.stream().equals(key.stream)) {

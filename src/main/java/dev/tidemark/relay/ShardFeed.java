@@ -59,8 +59,7 @@ final class ShardFeed implements Feed {
     @Override
     public Future<ReadPage> next(int eventsMax, long bytesMax, long waitMs) {
         Cursor from = after;
-        ReadRequest request = new ReadRequest(
-                from == null ? null : from.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
+        ReadRequest request = ReadRequest.all(view).startingAfter(from == null ? null : from.toString());
         long waitNowMs = reachable && complete ? waitMs : Math.min(waitMs, UNREACHABLE_WAIT_MS);
         return shard.page(stream, request, eventsMax, bytesMax, waitNowMs, follower)
                 .onFailure(failure -> reachable = false)

@@ -57,7 +57,7 @@ public final class RemoteReads implements Reads {
 
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
-        ReadRequest whole = new ReadRequest(null, null, null, null, 0, false, View.SEALED, true);
+        ReadRequest whole = ReadRequest.oldest(0, View.SEALED);
         return of(name).extent(name, whole).map(extent -> RemoteScan.of(of(name), extent, range));
     }
 

@@ -20,7 +20,7 @@ public record ClusterKeyspace(
         Reads reads, StreamNames names, Function<StreamName, Future<NavigableSet<Position>>> blanksOf)
         implements Keyspace {
     private static final SubscribeRequest FROM_NOW =
-            new SubscribeRequest("latest", -1, View.SEALED, false, SubscribeRequest.Slow.SKIP);
+            SubscribeRequest.startingAfter("latest", View.SEALED, SubscribeRequest.Slow.SKIP);
 
     /** Upper bound of a base, because some clients keep a cursor in a double. */
     private static final long CURSOR_BASE_MAX = 1L << 52;

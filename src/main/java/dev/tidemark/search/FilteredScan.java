@@ -83,7 +83,14 @@ final class FilteredScan implements Reads.Scan {
                 .filter(gap -> gap.from().isBefore(newest.last()))
                 .toList();
         // A rising page lacks events only after its last one.
-        return new ReadPage(events, below, newest.chunk().cursor(newest.to() - 1), true, false, true, page.skipped());
+        return new ReadPage(
+                events,
+                below,
+                newest.chunk().cursor(newest.to() - 1),
+                /* end= */ true,
+                /* bounded= */ false,
+                /* complete= */ true,
+                page.skipped());
     }
 
     private static List<Slice> first(List<Slice> slices, int count) {

@@ -59,7 +59,7 @@ final class FilteredSubscription extends SubscriptionWrapper {
      * reads. The subscription handles all other failures itself.
      */
     private void followUnlessRefused(SubscribeRequest request) {
-        ReadRequest trial = new ReadRequest(null, null, null, null, 1, true, request.view(), true);
+        ReadRequest trial = ReadRequest.newest(1, request.view());
         search.reads()
                 .asStored()
                 .scan(search.name(), trial.thinnedBy(search.filter()))
@@ -92,7 +92,7 @@ final class FilteredSubscription extends SubscriptionWrapper {
         }
         searched.accept(found.result());
         String after = new Cursor(tail.cursor().generation(), start).toString();
-        follow(new SubscribeRequest(after, -1, request.view(), request.closeOnGap(), request.slow()));
+        follow(request.resumedAfter(after));
     }
 
     private void follow(SubscribeRequest request) {

@@ -68,8 +68,7 @@ final class FilteredTail {
             }
             complete = end.complete();
             Cursor settled = new Cursor(end.cursor().generation(), end.cursor().position());
-            ReadRequest above =
-                    new ReadRequest(settled.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
+            ReadRequest above = ReadRequest.all(view).startingAfter(settled.toString());
             return pages(above).compose(top -> below(settled).map(next -> buildResult(end, top.cursor(), next)));
         });
     }
@@ -87,7 +86,7 @@ final class FilteredTail {
             return Future.succeededFuture();
         }
         String before = new Cursor(generation, settled.position().next()).toString();
-        return pages(new ReadRequest(null, before, null, null, n - found.size(), true, view, true))
+        return pages(ReadRequest.newest(n - found.size(), view).endingBefore(before))
                 .map(last -> full
                         ? new Cursor(generation, found.firstKey())
                         : found.size() == n || last.bounded() ? null : last.cursor());

@@ -58,16 +58,9 @@ public record Search(
     }
 
     /**
-     * Starts a subscription.
-     *
      * @param bytesMax as for {@link #tail}, if the request begins with one
+     * @param searched see {@link SearchSubscriber#searched}
      */
-    public Subscription subscribe(
-            SubscribeRequest request, long bytesMax, SieveCache sieves, SearchSubscriber subscriber) {
-        return subscribe(request, bytesMax, sieves, subscriber, subscriber::searched);
-    }
-
-    /** @param searched see {@link SearchSubscriber#searched} */
     public Subscription subscribe(
             SubscribeRequest request,
             long bytesMax,

@@ -130,15 +130,9 @@ public final class TimeCount {
 
     /** @param isStart true if {@code after} is the start of the range, and no event */
     private Future<Void> countAfter(Position after, boolean isStart) {
-        ReadRequest request = new ReadRequest(
-                isStart ? null : generation.idText(after),
-                null,
-                buckets.fromMs(),
-                buckets.toMs(),
-                Long.MAX_VALUE,
-                false,
-                View.LIVE,
-                true);
+        ReadRequest request = ReadRequest.all(View.LIVE)
+                .startingAfter(isStart ? null : generation.idText(after))
+                .between(buckets.fromMs(), buckets.toMs());
         return reads.scan(name, request)
                 .compose(scan -> new Reading(PROVISIONAL_EVENTS_MAX, PROVISIONAL_BYTES_MAX).read(scan))
                 .map(rest -> {

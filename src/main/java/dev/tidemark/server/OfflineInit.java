@@ -39,12 +39,6 @@ public final class OfflineInit {
                         text(new ClusterInit(source, target, options, scratch, progress).run(), options));
     }
 
-    /** Like {@link #run}, but copies a backup. */
-    public static String restore(Configuration cluster, String backup, boolean acceptsLoss, Consumer<String> progress)
-            throws IOException {
-        return restore(cluster, backup, List.of(), acceptsLoss, progress);
-    }
-
     /** Restores a backup together with some deleted streams; see {@link UndeletedView#of}. */
     public static String restore(
             Configuration cluster, String backup, List<String> deleted, boolean acceptsLoss, Consumer<String> progress)

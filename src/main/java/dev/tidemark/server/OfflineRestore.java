@@ -2,7 +2,6 @@ package dev.tidemark.server;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.tidemark.archive.Archive;
-import dev.tidemark.archive.ArchiveException;
 import dev.tidemark.archive.ArchiveReader;
 import dev.tidemark.archive.LongFiles;
 import dev.tidemark.archive.StreamRecords;
@@ -58,41 +57,6 @@ public final class OfflineRestore {
     private OfflineRestore() {}
 
     /**
-     * Writes everything that the backup has. Blocking I/O.
-     *
-     * @param directory made if it is missing
-     * @param report gets each stream once it is written
-     * @param progress gets a message about the progress every few seconds
-     * @return the streams that were left out, in words
-     * @throws ConfigurationException if the directory can't be used, or isn't empty
-     * @throws IOException if the backup can't be read
-     * @throws ArchiveException if the archives can't be written
-     */
-    @CanIgnoreReturnValue
-    public static List<String> run(
-            ObjectStore backup, Path directory, Consumer<Restore.Restored> report, Consumer<String> progress)
-            throws IOException {
-        return run(backup, directory, false, report, progress);
-    }
-
-    /**
-     * Writes everything that the backup has, and optionally accepts the loss since the backup.
-     *
-     * @param acceptsLoss true if the server is to mark no gap where the backup ends
-     * @param notes gets the progress, the deleted streams that are left out, and the result of {@code acceptsLoss}
-     */
-    @CanIgnoreReturnValue
-    public static List<String> run(
-            ObjectStore backup,
-            Path directory,
-            boolean acceptsLoss,
-            Consumer<Restore.Restored> report,
-            Consumer<String> notes)
-            throws IOException {
-        return run(backup, directory, new Options(acceptsLoss, false, false), report, notes).leftOut;
-    }
-
-    /**
      * The operator's choices.
      *
      * @param acceptsLoss true if the server is to mark no gap where the backup ends
@@ -109,7 +73,7 @@ public final class OfflineRestore {
      */
     public record Outcome(List<String> leftOut, List<String> findings) {}
 
-    /** Writes everything that the backup has, with all options. */
+    /** Writes everything that the backup has into a directory, which must be empty or missing. Blocking I/O. */
     public static Outcome run(
             ObjectStore backup,
             Path directory,

@@ -42,11 +42,6 @@ public final class DirectTail {
         return map.stream(spread).ports.tailTimeoutMs();
     }
 
-    /** The stream of that name; fails unless it is spread. */
-    public Future<Spread> find(StreamName name) {
-        return of(name, stream -> Future.succeededFuture(stream.spread));
-    }
-
     /** @param members empty for all */
     public Future<MemberResponses> keys(StreamName name, List<Integer> members, int n, long bytesMax) {
         return of(name, stream -> {

@@ -43,17 +43,6 @@ public record SpreadPorts(
         holdMs = Math.max(holdMs, HOLD_MS_MIN);
     }
 
-    /** Ports without a limit on memory. */
-    public SpreadPorts(
-            Shards shards,
-            EventLoop.Current loops,
-            CallerContext callers,
-            Clock clock,
-            long holdMs,
-            long tailTimeoutMs) {
-        this(shards, loops, callers, clock, holdMs, tailTimeoutMs, ClientMemory.unlimited());
-    }
-
     /** Fetches the record of a name from a shard; empty if there is none. */
     Future<Optional<StreamRecord>> record(int shard, StreamName name) {
         return shards.at(shard, MemberCalls.class).describe(name).compose(text -> {

@@ -83,8 +83,7 @@ public final class SpreadReads implements Reads, FoldRequests {
 
     @Override
     public Future<Scan> scan(StreamName name, PositionRange range) {
-        ReadRequest request =
-                new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
+        ReadRequest request = ReadRequest.inOrder(range.descending(), range.limit(), View.SEALED);
         return map.either(
                 name,
                 () -> whole.scan(name, range),

@@ -72,15 +72,23 @@ public final class SpreadStream {
         String before = through.equals(Position.MAX)
                 ? null
                 : new Cursor(spread.generation(), EventId.firstAbove(through)).toString();
-        ReadRequest request =
-                new ReadRequest(after.toString(), before, null, null, Long.MAX_VALUE, descending, view, true, filter);
+        ReadRequest request = new ReadRequest(
+                after.toString(),
+                before,
+                /* fromMs= */ null,
+                /* toMs= */ null,
+                Long.MAX_VALUE,
+                descending,
+                view,
+                true,
+                filter);
         return page(member, request, size, 0, FollowerClaims.NOBODY);
     }
 
     /** Reads a member's next page for a feed; see {@link ShardReads#page}. */
     public Future<ShardReads.Page> poll(
             int member, Cursor after, PageSize size, View view, long waitMs, long follower) {
-        ReadRequest request = new ReadRequest(after.toString(), null, null, null, Long.MAX_VALUE, false, view, true);
+        ReadRequest request = ReadRequest.all(view).startingAfter(after.toString());
         return page(member, request, size, waitMs, follower);
     }
 

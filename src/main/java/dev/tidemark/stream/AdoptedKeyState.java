@@ -19,10 +19,6 @@ public record AdoptedKeyState(
         this(began, owed, uncountedAfter, isCopy, false);
     }
 
-    public AdoptedKeyState(long began, Position owed, @Nullable Position uncountedAfter) {
-        this(began, owed, uncountedAfter, false);
-    }
-
     /** True if a fold has passed this state, so that the state can't show whether entries followed {@code archived}. */
     public boolean isOvertakenBy(Position archived) {
         return owed.isBefore(archived) || (mayContinue && owed.equals(archived));

@@ -53,7 +53,15 @@ public record StoreUrl(
         }
         String path = url.getPath() == null ? "" : url.getPath();
         if ("file".equals(url.getScheme()) && path.startsWith("/") && url.getAuthority() == null) {
-            return new StoreUrl(text, Path.of(path), "", "", null, null, false, null);
+            return new StoreUrl(
+                    text,
+                    Path.of(path),
+                    "",
+                    "",
+                    /* region= */ null,
+                    /* endpoint= */ null,
+                    /* pathStyle= */ false,
+                    /* ca= */ null);
         }
         if (!"s3".equals(url.getScheme()) || url.getAuthority() == null || url.getUserInfo() != null) {
             throw wrong(text, "isn't the address of a store");

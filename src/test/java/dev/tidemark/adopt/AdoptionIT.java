@@ -57,8 +57,9 @@ class AdoptionIT {
 
         RedisBinary binary() throws IOException {
             String path = Objects.requireNonNullElse(System.getenv("PATH"), "");
-            RedisBinary found =
-                    this == OLDEST ? OldestRedis.orShipped() : RedisBinary.find(path, Path.of("target", "redis-bin"));
+            RedisBinary found = this == OLDEST
+                    ? OldestRedis.orShipped()
+                    : RedisBinary.find(path, Path.of("target", "redis-bin"), false);
             SkippedTests.unless(
                     found.version().startsWith("6.") == (this == OLDEST),
                     "Only Redis " + found.version() + " runs here");

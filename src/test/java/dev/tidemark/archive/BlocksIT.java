@@ -643,7 +643,7 @@ class BlocksIT {
     private static List<Position> matchesAndEnds(ArchivePage page, Filter filter) {
         Chunk events = page.events();
         List<Position> ids = new ArrayList<>(events.count() == 0 ? List.of() : List.of(events.first(), events.last()));
-        for (Slice run : filter.keep(List.of(events.slice()))) {
+        for (Slice run : new Sieve(filter).keep(List.of(events.slice()))) {
             IntStream.range(run.from(), run.to()).mapToObj(events::position).forEach(ids::add);
         }
         return ids;

@@ -79,6 +79,8 @@ class CatalogTest {
                 store,
                 null,
                 StreamSettings.DEFAULT.with(defaults),
+                List.of(),
+                0,
                 FakeClock.atStart(),
                 new Random(1),
                 Promise::promise);

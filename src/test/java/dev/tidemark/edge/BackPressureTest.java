@@ -9,6 +9,7 @@ import dev.tidemark.http.HttpOptions;
 import dev.tidemark.http.exchange.ClientConnection;
 import dev.tidemark.http.exchange.RequestDecoder;
 import dev.tidemark.http.follow.FrameDecoder;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.MemoryUse;
 import dev.tidemark.runtime.TimingWheel;
@@ -34,7 +35,8 @@ import org.junit.jupiter.api.Test;
 /** A client's requests are decoded only while the client takes its answers. */
 class BackPressureTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private final ConnectionMemory memory = new ConnectionMemory(1 << 20, () -> Long.MAX_VALUE, Clock.system());
+    private final ConnectionMemory memory =
+            new ConnectionMemory(1 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), Clock.system());
     private final Connections connections =
             new Connections(1, memory, new RefusalLog(Clock.system(), (ms, task) -> {}));
     private final TurnWatch turns = new TurnWatch();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ClientLimitsTest {
     private final FakeClock clock = FakeClock.atStart();
-    private final ClientLimits limits = new ClientLimits(2, 1_000, clock);
+    private final ClientLimits limits = new ClientLimits(2, 1_000, new FilterLimit(FilterLimit.DEFAULT), clock);
 
     @Test
     void subscriptionsAreCountedForEachClient() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.runtime.ClientMemory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
@@ -18,7 +19,8 @@ class ConnectionMemoryTest {
     private final List<String> cut = new ArrayList<>();
     private boolean eventLoopsAreFree = true;
     private long taken = Long.MAX_VALUE;
-    private final ConnectionMemory memory = new ConnectionMemory(1_000 * KIB, () -> taken, clock);
+    private final ConnectionMemory memory =
+            new ConnectionMemory(1_000 * KIB, () -> taken, ClientMemory.unlimited(), clock);
 
     private ConnectionMemory.Share holding(String name, int kib) {
         AtomicReference<ConnectionMemory.Share> share = new AtomicReference<>();

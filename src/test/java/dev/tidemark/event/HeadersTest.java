@@ -50,7 +50,6 @@ class HeadersTest {
             String type = Headers.join(plain, headers);
             assertEquals(headers, Headers.split(type));
             assertEquals(plain, ReservedType.shown(type));
-            NAMES.forEach(name -> assertEquals(headers.get(name), Headers.value(type, name), type));
             assertTrue(Headers.areWellFormed(type), type);
             assertFalse(type.contains(",\"data\":"), type);
 

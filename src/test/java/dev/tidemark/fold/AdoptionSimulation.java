@@ -283,7 +283,8 @@ final class AdoptionSimulation implements Simulation {
             return Future.succeededFuture(Position.ZERO);
         }
         Position before = world.archive(stream).watermark();
-        StreamFold fold = folds.computeIfAbsent(stream.id(), id -> new StreamFold(stream, world.archive(stream)));
+        StreamFold fold = folds.computeIfAbsent(
+                stream.id(), id -> new StreamFold(stream, world.archive(stream), new StreamFold.Lane() {}));
         Future<Position> folded = world.seal(stream).compose(frontier -> cycle.run(fold));
         note("fold: W " + before + " -> " + world.archive(stream).watermark());
         return folded;

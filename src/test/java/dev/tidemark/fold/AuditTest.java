@@ -12,8 +12,10 @@ import dev.tidemark.event.id.StripeId;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.livelog.FakeLiveLog.Command;
 import dev.tidemark.livelog.LiveLogException.Kind;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.StreamAudit;
 import dev.tidemark.read.StreamReads;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
 import dev.tidemark.stream.Streams;
@@ -47,19 +49,22 @@ class AuditTest {
     private void begin(Map<Setting, Long> chosen) {
         world = new FoldWorld(chosen);
         loop = new SimulatedLoop(world.keeper.clock);
-        reads = new StreamReads(new StreamReads.Ports(
-                never(Streams.class),
-                stream -> world.keeper.archive,
-                world.keeper.liveLog,
-                new Inline(),
-                new Inline(),
-                new Inline(),
-                never(StripeTails.class),
-                5_000,
-                () -> loop,
-                stream -> FoldStatus.NONE,
-                stream -> 0,
-                world.keeper.clock));
+        reads = new StreamReads(
+                new StreamReads.Ports(
+                        never(Streams.class),
+                        stream -> world.keeper.archive,
+                        world.keeper.liveLog,
+                        new Inline(),
+                        new Inline(),
+                        new Inline(),
+                        never(StripeTails.class),
+                        5_000,
+                        () -> loop,
+                        stream -> FoldStatus.NONE,
+                        stream -> 0,
+                        world.keeper.clock),
+                ReadLimits.DEFAULT,
+                ClientMemory.unlimited());
     }
 
     private Future<StreamAudit> begun() {

@@ -37,7 +37,7 @@ class FoldQueueTest {
         builder.add(new Event(at, at, 1, Event.NO_TIME, false, "application/json", null, new byte[] {'1'}));
         Chunk chunk = builder.seal();
         stream.snapshot = Snapshots.of(List.of(chunk), 1, Position.ZERO, at, at, 1);
-        return new StreamFold(stream, new MemoryArchive(generation));
+        return new StreamFold(stream, new MemoryArchive(generation), new StreamFold.Lane() {});
     }
 
     private List<String> drain() {

@@ -22,7 +22,7 @@ final class FoldWorld {
     FoldWorld(Map<Setting, Long> chosen) {
         keeper = new KeeperWorld(chosen);
         cycle = new FoldCycle(keeper, keeper.liveLog, keeper.liveLog, new Windows(), SafeMark.NOT_NEEDED, keeper.clock);
-        fold = new StreamFold(keeper.liveStream(), keeper.archive);
+        fold = new StreamFold(keeper.liveStream(), keeper.archive, new StreamFold.Lane() {});
     }
 
     /** A start after a kill: the fold knows nothing any more. */
@@ -44,7 +44,7 @@ final class FoldWorld {
     }
 
     private void restarted() {
-        fold = new StreamFold(keeper.liveStream(), keeper.archive);
+        fold = new StreamFold(keeper.liveStream(), keeper.archive, new StreamFold.Lane() {});
         keeper.open();
     }
 

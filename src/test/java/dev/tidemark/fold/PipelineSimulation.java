@@ -159,7 +159,7 @@ final class PipelineSimulation implements Simulation {
     }
 
     private StreamFold newFold() {
-        return new StreamFold(world.liveStream(), world.archive);
+        return new StreamFold(world.liveStream(), world.archive, new StreamFold.Lane() {});
     }
 
     private Reads newReads() {

@@ -7,7 +7,9 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.livelog.LiveLogReader;
+import dev.tidemark.read.ReadLimits;
 import dev.tidemark.read.StreamReads;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.stream.FoldStatus;
@@ -30,19 +32,22 @@ public final class SimulatedReads {
             LiveLogReader liveLog,
             SimulatedLoop loop,
             Clock clock) {
-        return new StreamReads(new StreamReads.Ports(
-                new Found(streams),
-                archives,
-                liveLog,
-                new Inline(),
-                new Inline(),
-                new Inline(),
-                new Tails(),
-                5_000,
-                () -> loop,
-                stream -> FoldStatus.NONE,
-                stream -> 0,
-                clock));
+        return new StreamReads(
+                new StreamReads.Ports(
+                        new Found(streams),
+                        archives,
+                        liveLog,
+                        new Inline(),
+                        new Inline(),
+                        new Inline(),
+                        new Tails(),
+                        5_000,
+                        () -> loop,
+                        stream -> FoldStatus.NONE,
+                        stream -> 0,
+                        clock),
+                ReadLimits.DEFAULT,
+                ClientMemory.unlimited());
     }
 
     private static final class Inline implements Workers {

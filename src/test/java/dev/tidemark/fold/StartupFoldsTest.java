@@ -16,6 +16,7 @@ import dev.tidemark.keeper.FixedStream;
 import dev.tidemark.keeper.KeeperWorld;
 import dev.tidemark.keeper.Snapshots;
 import dev.tidemark.livelog.FakeLiveLog;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.StripeAppender;
 import dev.tidemark.stream.LiveStream;
 import io.vertx.core.Future;
@@ -77,7 +78,7 @@ class StartupFoldsTest {
             Position at = at(i);
             byte[] payload = "1".getBytes(StandardCharsets.UTF_8);
             Event event = new Event(at, at, i, Event.NO_TIME, false, "application/json", null, payload);
-            KeeperWorld.succeeded(appender.append(stream.stripe(0), List.of(event)));
+            KeeperWorld.succeeded(appender.append(stream.stripe(0), NewEntries.plain(List.of(event))));
         }
         if (archived > 0) {
             KeeperWorld.succeeded(liveLog.copySeam(id, at(archived)));

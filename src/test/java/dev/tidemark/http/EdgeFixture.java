@@ -6,6 +6,7 @@ import dev.tidemark.backend.Health;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.id.Position;
@@ -17,6 +18,7 @@ import dev.tidemark.ingest.ManyAppends;
 import dev.tidemark.read.ManyStreamPorts;
 import dev.tidemark.retention.FoldRequests;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.support.Speed;
 import dev.tidemark.support.Waiting;
@@ -88,7 +90,12 @@ final class EdgeFixture implements AutoCloseable {
 
     /** @param forwards true if clients reach a node that forwards to a second edge */
     EdgeFixture(HttpOptions options, long bodiesBytesMax, int connectionsMax, boolean forwards) {
-        this(options, bodiesBytesMax, connectionsMax, forwards, own -> AccessControl.open(own, Clock.system()));
+        this(
+                options,
+                bodiesBytesMax,
+                connectionsMax,
+                forwards,
+                own -> new AccessControl(null, null, own, Clock.system()));
     }
 
     EdgeFixture(
@@ -108,13 +115,14 @@ final class EdgeFixture implements AutoCloseable {
         ((VertxInternal) vertx)
                 .blockedThreadChecker()
                 .setThreadBlockedHandler(event -> stallsMs.add(event.duration() / 1_000_000));
-        RequestForwarder.Options front =
-                forwards ? new RequestForwarder.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false) : null;
+        RequestForwarder.Options front = forwards
+                ? new RequestForwarder.Options(shards, SECRET, TRUST, HOLD_MS, "http://first", false, null, null)
+                : null;
         edge = newEdge(front, options, bodiesBytesMax, connectionsMax);
         if (forwards) {
             ownerShards.here = true;
             RequestForwarder.Options forNodes =
-                    new RequestForwarder.Options(ownerShards, SECRET, TRUST, HOLD_MS, "http://owner", true);
+                    new RequestForwarder.Options(ownerShards, SECRET, TRUST, HOLD_MS, "http://owner", true, null, null);
             owner = newEdge(forNodes, options.forNodes("127.0.0.1", 0, false), bodiesBytesMax, connectionsMax);
             await(vertx.deployVerticle(owner));
             shards.moveTo(owner.port());
@@ -159,12 +167,12 @@ final class EdgeFixture implements AutoCloseable {
                 new BodyMemory(bodiesBytesMax, clock),
                 new Connections(connectionsMax, memory(), new RefusalLog(Clock.system(), (ms, task) -> {})),
                 access.apply(vertx),
-                new ClientLimits(1_000, ClientLimits.NONE, Clock.system()),
+                new ClientLimits(1_000, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), Clock.system()),
                 clock);
     }
 
     private static ConnectionMemory memory() {
-        return new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, Clock.system());
+        return new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), Clock.system());
     }
 
     static HttpOptions options(Limits limits, HttpOptions.Timeouts timeouts) {

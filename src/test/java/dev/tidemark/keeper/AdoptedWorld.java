@@ -15,6 +15,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.keeper.stripe.AdoptedStripe;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.EventLoop;
@@ -101,6 +102,7 @@ public final class AdoptedWorld implements FoldCallbacks, AdoptedWriter {
                 new Evidence.Redis("run", false, false),
                 false,
                 Evidence.Claims.NONE,
+                Evidence.Copies.NONE,
                 clock.wallMs()));
         IdReservation ids = found.ids(
                 (highMs, fromMs) -> {
@@ -141,7 +143,7 @@ public final class AdoptedWorld implements FoldCallbacks, AdoptedWriter {
                 archived,
                 reservation,
                 limits,
-                new MemoryBudget(limits.memoryBytesMax()),
+                new MemoryBudget(limits.memoryBytesMax(), new MemoryPool()),
                 new KeeperCounters());
         booted.connect().onComplete(decided -> {});
         generations.forEach((name, generation) -> streams.put(name, stream(new StreamId(name, generation))));

@@ -105,6 +105,7 @@ public final class KeeperWorld implements FoldCallbacks {
                 new Evidence.Redis(redisAtStart, false, false),
                 false,
                 Evidence.Claims.NONE,
+                Evidence.Copies.NONE,
                 checked.wallMs()));
         acknowledged.recovered(recovered.lastIsKnown());
         if (recovered.doubtsAcknowledgements()) {

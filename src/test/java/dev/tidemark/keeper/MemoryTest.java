@@ -12,6 +12,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.Problem;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.keeper.memory.MemoryBudget;
+import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.keeper.memory.RefusalReason;
 import dev.tidemark.stream.Appends;
 import dev.tidemark.stream.StripeSnapshot;
@@ -342,7 +343,7 @@ class MemoryTest {
 
     @Test
     void roomThatIsGivenBackAfterANewCheckDoesNotFillTheDisk() {
-        MemoryBudget budget = new MemoryBudget(1 << 20);
+        MemoryBudget budget = new MemoryBudget(1 << 20, new MemoryPool());
         MemoryBudget.Share share = new MemoryBudget.Share();
         assertNull(budget.reserveRoom(10, 0, 1_000, share));
         budget.setDiskRoom(Long.MAX_VALUE, "");

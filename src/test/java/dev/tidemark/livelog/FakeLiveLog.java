@@ -482,7 +482,9 @@ public final class FakeLiveLog implements LiveLogReader, LiveLogTrimmer, LiveLog
     @Override
     public Future<Void> copySeam(StreamId stream, Position watermark) {
         return once(Command.COPY_SEAM, "copySeam " + stream + " " + watermark, () -> {
-            seams.put(stream.name(), LiveLogKeys.seamText(stream, watermark));
+            seams.put(
+                    stream.name(),
+                    LiveLogKeys.seamText(stream, watermark, new StringBuilder()).toString());
             return null;
         });
     }

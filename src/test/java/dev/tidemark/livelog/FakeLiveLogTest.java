@@ -94,8 +94,8 @@ final class FakeLiveLogTest extends PackContract {
     void heldRepliesAreExecutedAndDeliveredInOrder() {
         StripeAppender appender = ready();
         log.holdReplies();
-        Future<Void> first = appender.append(stripe, events(1, 1));
-        Future<Void> second = appender.append(stripe, events(2, 2));
+        Future<Void> first = appender.append(stripe, NewEntries.plain(events(1, 1)));
+        Future<Void> second = appender.append(stripe, NewEntries.plain(events(2, 2)));
         assertEquals(longs(1, 2), stored());
         assertEquals(2, appender.inFlight());
         assertFalse(first.isComplete());
@@ -109,12 +109,12 @@ final class FakeLiveLogTest extends PackContract {
     void bytesOfADroppedConnectionAreUnknownAndMayArriveLate() {
         StripeAppender appender = ready();
         log.holdBytes(FakeLiveLog.Command.APPEND);
-        Future<Void> open = appender.append(stripe, events(1, 2));
+        Future<Void> open = appender.append(stripe, NewEntries.plain(events(1, 2)));
         assertEquals(List.of(), stored());
         log.dropConnections();
         assertEquals(LiveLogException.Kind.UNKNOWN, kindOf(open));
         assertEquals(1, closed.get());
-        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, events(3, 3))));
+        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, NewEntries.plain(events(3, 3)))));
         assertEquals(1, log.arriveLate());
         assertEquals(longs(1, 2), stored());
     }
@@ -123,7 +123,7 @@ final class FakeLiveLogTest extends PackContract {
     void aFenceMakesLateBytesHarmless() {
         StripeAppender appender = ready();
         log.holdBytes(FakeLiveLog.Command.APPEND);
-        Future<Void> open = appender.append(stripe, events(1, 2));
+        Future<Void> open = appender.append(stripe, NewEntries.plain(events(1, 2)));
         log.dropConnections();
         assertEquals(LiveLogException.Kind.UNKNOWN, kindOf(open));
         assertTrue(ready().fence(stripe, at(9)).succeeded());
@@ -136,11 +136,11 @@ final class FakeLiveLogTest extends PackContract {
         StripeAppender appender = ready();
         for (LiveLogException.Kind kind : LiveLogException.Kind.values()) {
             log.refuseNext(FakeLiveLog.Command.APPEND, kind, 1);
-            assertEquals(kind, kindOf(appender.append(stripe, events(1, 1))));
+            assertEquals(kind, kindOf(appender.append(stripe, NewEntries.plain(events(1, 1)))));
             assertEquals(List.of(), stored());
         }
         log.executeThenUnknown(FakeLiveLog.Command.APPEND);
-        assertEquals(LiveLogException.Kind.UNKNOWN, kindOf(appender.append(stripe, events(1, 1))));
+        assertEquals(LiveLogException.Kind.UNKNOWN, kindOf(appender.append(stripe, NewEntries.plain(events(1, 1)))));
         assertEquals(longs(1, 1), stored());
         log.refuse(LiveLogException.Kind.OUT_OF_MEMORY);
         assertEquals(LiveLogException.Kind.OUT_OF_MEMORY, kindOf(log.state(stripe)));
@@ -152,7 +152,7 @@ final class FakeLiveLogTest extends PackContract {
     void awayMeansNotSentUntilItIsBack() {
         StripeAppender appender = ready();
         log.away();
-        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, events(1, 1))));
+        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, NewEntries.plain(events(1, 1)))));
         assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(log.connect(() -> {})));
         assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(log.range(stripe, at(0), at(9), 10)));
         log.back();
@@ -162,9 +162,9 @@ final class FakeLiveLogTest extends PackContract {
     @Test
     void aRestoredImageForgetsWhatCameAfterIt() {
         StripeAppender appender = ready();
-        assertTrue(appender.append(stripe, events(1, 3)).succeeded());
+        assertTrue(appender.append(stripe, NewEntries.plain(events(1, 3))).succeeded());
         FakeLiveLog.Image image = log.image();
-        assertTrue(appender.append(stripe, events(4, 9)).succeeded());
+        assertTrue(appender.append(stripe, NewEntries.plain(events(4, 9))).succeeded());
         log.restore(image);
         assertEquals(longs(1, 3), stored());
         assertEquals(at(3), log.state(stripe).result().lastGenerated());
@@ -175,8 +175,8 @@ final class FakeLiveLogTest extends PackContract {
         StripeAppender appender = ready();
         log.inFlightMax(1);
         log.holdReplies();
-        Future<Void> first = appender.append(stripe, events(1, 1));
-        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, events(2, 2))));
+        Future<Void> first = appender.append(stripe, NewEntries.plain(events(1, 1)));
+        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(appender.append(stripe, NewEntries.plain(events(2, 2)))));
         log.deliver();
         assertTrue(first.succeeded());
         assertEquals(longs(1, 1), stored());

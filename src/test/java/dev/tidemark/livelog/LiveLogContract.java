@@ -151,7 +151,7 @@ public abstract class LiveLogContract {
     @CanIgnoreReturnValue
     private StripeAppender with(long from, long through) {
         StripeAppender appender = withKey();
-        await(onLoop(() -> appender.append(stripe, events(from, through))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(from, through)))));
         return appender;
     }
 
@@ -164,8 +164,11 @@ public abstract class LiveLogContract {
         StripeAppender appender = connected();
         assertFalse(await(reader().state(stripe)).exists());
         assertEquals(
-                LiveLogException.Kind.KEY_MISSING, kindOf(onLoop(() -> appender.append(stripe, List.of(event(1))))));
-        assertEquals(LiveLogException.Kind.KEY_MISSING, kindOf(onLoop(() -> appender.append(stripe, events(1, 3)))));
+                LiveLogException.Kind.KEY_MISSING,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(1)))))));
+        assertEquals(
+                LiveLogException.Kind.KEY_MISSING,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 3))))));
         assertEquals(LiveLogException.Kind.KEY_MISSING, kindOf(onLoop(() -> appender.fence(stripe, at(9)))));
         assertFalse(await(reader().state(stripe)).exists());
         assertEquals(List.of(), all().events());
@@ -179,7 +182,7 @@ public abstract class LiveLogContract {
         assertEquals(0, empty.length());
         assertEquals(Position.ZERO, empty.first());
         assertEquals(Position.ZERO, empty.lastGenerated());
-        await(onLoop(() -> appender.append(stripe, events(1, 5))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 5)))));
         await(onLoop(() -> appender.create(stripe)));
         LiveLogState state = await(reader().state(stripe));
         assertEquals(5, state.length());
@@ -189,8 +192,8 @@ public abstract class LiveLogContract {
     @Test
     void whatWasAppendedIsReadInBothDirections() {
         StripeAppender appender = withKey();
-        await(onLoop(() -> appender.append(stripe, List.of(event(1)))));
-        await(onLoop(() -> appender.append(stripe, events(2, 10))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(1))))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(2, 10)))));
         LiveLogPage page = await(reader().range(stripe, at(2), at(8), 4));
         assertEquals(longs(3, 6), ordinals(page));
         assertEquals(at(6), page.last());
@@ -224,7 +227,7 @@ public abstract class LiveLogContract {
     void theAppendersOwnReadsSeeWhatItWroteBefore() {
         StripeAppender appender = withKey();
         Future<LiveLogPage> read = onLoop(() -> {
-            Future<Void> first = appender.append(stripe, events(1, 3));
+            Future<Void> first = appender.append(stripe, NewEntries.plain(events(1, 3)));
             Future<LiveLogPage> behind = appender.range(stripe, Position.ZERO, Position.MAX, 10);
             return first.compose(none -> behind);
         });
@@ -238,11 +241,14 @@ public abstract class LiveLogContract {
     @Test
     void aBatchWithALowIdIsRefusedWhole() {
         StripeAppender appender = with(1, 5);
-        assertEquals(LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, events(5, 9)))));
         assertEquals(
-                LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, List.of(event(5))))));
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(events(5, 9))))));
+        assertEquals(
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(5)))))));
         assertEquals(longs(1, 5), ordinals(all()));
-        await(onLoop(() -> appender.append(stripe, events(6, 9))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(6, 9)))));
         assertEquals(longs(1, 9), ordinals(all()));
     }
 
@@ -253,9 +259,12 @@ public abstract class LiveLogContract {
         assertEquals(at(20), await(reader().state(stripe)).lastGenerated());
         assertEquals(at(5), await(reader().state(stripe)).last());
         assertEquals(
-                LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, List.of(event(6))))));
-        assertEquals(LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, events(20, 21)))));
-        await(onLoop(() -> appender.append(stripe, events(21, 22))));
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(6)))))));
+        assertEquals(
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(events(20, 21))))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(events(21, 22)))));
         assertEquals(List.of(1L, 2L, 3L, 4L, 5L, 21L, 22L), ordinals(all()));
     }
 
@@ -293,7 +302,7 @@ public abstract class LiveLogContract {
     void foreignEntriesAreCountedAndPassedOver() {
         StripeAppender appender = with(1, 2);
         addForeign(stripe, at(3));
-        await(onLoop(() -> appender.append(stripe, List.of(event(4)))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(4))))));
         addForeign(stripe, at(5));
         LiveLogPage page = all();
         assertEquals(List.of(1L, 2L, 4L), ordinals(page));
@@ -311,7 +320,8 @@ public abstract class LiveLogContract {
         StripeAppender appender = with(1, 5);
         deleteByOthers(stripe);
         assertEquals(
-                LiveLogException.Kind.KEY_MISSING, kindOf(onLoop(() -> appender.append(stripe, List.of(event(6))))));
+                LiveLogException.Kind.KEY_MISSING,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(6)))))));
         assertFalse(await(reader().state(stripe)).exists());
     }
 
@@ -322,7 +332,9 @@ public abstract class LiveLogContract {
             appender.close();
             return Future.succeededFuture();
         }));
-        assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(onLoop(() -> appender.append(stripe, List.of(event(3))))));
+        assertEquals(
+                LiveLogException.Kind.NOT_SENT,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(3)))))));
         assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(onLoop(() -> appender.fence(stripe, at(9)))));
         assertEquals(LiveLogException.Kind.NOT_SENT, kindOf(onLoop(() -> appender.state(stripe))));
         assertEquals(longs(1, 2), ordinals(all()));
@@ -367,7 +379,7 @@ public abstract class LiveLogContract {
         StripeAppender appender = with(1, 3);
         StreamId later = new StreamId(stream.name(), new Generation(77));
         await(admin().create(later, 2, "{}"));
-        await(onLoop(() -> appender.append(new StripeId(later, 1), events(1, 1))));
+        await(onLoop(() -> appender.append(new StripeId(later, 1), NewEntries.plain(events(1, 1)))));
         assertEquals(longs(1, 3), ordinals(all()));
         assertEquals(0, await(reader().state(new StripeId(later, 0))).length());
         assertEquals(1, await(reader().state(new StripeId(later, 1))).length());
@@ -380,7 +392,7 @@ public abstract class LiveLogContract {
     void foreignEntriesAreMovedToQuarantineAndOursStay() {
         StripeAppender appender = with(1, 2);
         addForeign(stripe, at(3));
-        await(onLoop(() -> appender.append(stripe, List.of(event(4)))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(4))))));
         addForeign(stripe, at(5));
         assertEquals(new LiveLogCensus(true, 5, 1, 0), await(onLoop(() -> appender.census(stripe))));
         StripeAppender.Quarantined first = await(onLoop(() -> appender.quarantine(stripe, Position.ZERO, false, 3)));
@@ -392,7 +404,7 @@ public abstract class LiveLogContract {
         LiveLogCensus census = await(onLoop(() -> appender.census(stripe)));
         assertEquals(new LiveLogCensus(true, 3, 1, 4), census);
         assertEquals(-1, census.surplus());
-        await(onLoop(() -> appender.append(stripe, List.of(event(6)))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(6))))));
     }
 
     @Test
@@ -400,7 +412,8 @@ public abstract class LiveLogContract {
         StripeAppender appender = with(1, 250);
         addForeign(stripe, at(1_000_000));
         assertEquals(
-                LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, List.of(event(300))))));
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(300)))))));
         assertEquals(
                 LiveLogException.Kind.NOT_NOW,
                 kindOf(onLoop(() -> appender.restorePosition(stripe, at(250), at(260)))));
@@ -411,8 +424,9 @@ public abstract class LiveLogContract {
         assertEquals(longs(1, 250), ordinals(all()));
         assertEquals(at(260), await(reader().state(stripe)).lastGenerated());
         assertEquals(
-                LiveLogException.Kind.ID_TOO_LOW, kindOf(onLoop(() -> appender.append(stripe, List.of(event(259))))));
-        await(onLoop(() -> appender.append(stripe, List.of(event(300)))));
+                LiveLogException.Kind.ID_TOO_LOW,
+                kindOf(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(259)))))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(300))))));
     }
 
     @Test
@@ -425,7 +439,7 @@ public abstract class LiveLogContract {
         assertEquals(0, state.length());
         assertEquals(at(3), state.lastGenerated());
         assertEquals(new LiveLogCensus(true, 0, 0, 0), await(onLoop(() -> appender.census(stripe))));
-        await(onLoop(() -> appender.append(stripe, List.of(event(4)))));
+        await(onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(4))))));
     }
 
     @Test
@@ -433,7 +447,7 @@ public abstract class LiveLogContract {
         StripeAppender appender = with(1, 3);
         StripeId other = new StripeId(stream, 1);
         await(onLoop(() -> appender.create(other)));
-        await(onLoop(() -> appender.append(other, events(4, 8))));
+        await(onLoop(() -> appender.append(other, NewEntries.plain(events(4, 8)))));
         assertEquals(Displaced.NONE, await(onLoop(() -> appender.verifyKey(stripe, ExpectedEntry.NONE))));
         swapByOthers(stripe, other);
         assertEquals(LiveLogException.Kind.WRONG_KEY, kindOf(reader().range(stripe, Position.ZERO, Position.MAX, 9)));

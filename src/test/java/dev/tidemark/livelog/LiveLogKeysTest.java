@@ -39,7 +39,9 @@ final class LiveLogKeysTest {
     void theSeamNamesTheWatermarkTwiceAndTheGeneration() {
         StreamId stream = new StreamId(new StreamName("s"), GENERATION);
         Position watermark = new EventId(274557032793636864L).position();
-        assertEquals("EVT0KHTOWnGLuC " + watermark.entryId() + " 00000000001", LiveLogKeys.seamText(stream, watermark));
+        assertEquals(
+                "EVT0KHTOWnGLuC " + watermark.entryId() + " 00000000001",
+                LiveLogKeys.seamText(stream, watermark, new StringBuilder()).toString());
     }
 
     @Test

@@ -86,7 +86,7 @@ final class ManagedRedisIT {
                 .start();
         assertEquals(0, openssl.waitFor());
         RedisBinary installed = RedisBinary.find(
-                String.valueOf(Path.of(Program.REDIS_SERVER.path()).getParent()), dir);
+                String.valueOf(Path.of(Program.REDIS_SERVER.path()).getParent()), dir, false);
         int port = TestJvms.freePort();
         try (RedisProcess redis = RedisProcess.start(
                 installed,

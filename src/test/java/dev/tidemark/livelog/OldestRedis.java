@@ -26,7 +26,7 @@ public final class OldestRedis {
                 Files.write(executable, in.readAllBytes());
                 Files.setPosixFilePermissions(executable, PosixFilePermissions.fromString("rwxr-xr-x"));
             }
-            return RedisBinary.find(FOLDER.toString(), FOLDER);
+            return RedisBinary.find(FOLDER.toString(), FOLDER, false);
         }
     }
 }

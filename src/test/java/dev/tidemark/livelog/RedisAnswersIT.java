@@ -64,7 +64,7 @@ final class RedisAnswersIT {
     }
 
     private Future<Void> append(List<Event> events) {
-        return real.onLoop(() -> appender.append(stripe, events));
+        return real.onLoop(() -> appender.append(stripe, NewEntries.plain(events)));
     }
 
     private LiveLogPage all() {
@@ -180,7 +180,8 @@ final class RedisAnswersIT {
         redis.ask("SCRIPT", "FLUSH");
         List<String> order = java.util.Collections.synchronizedList(new ArrayList<>());
         Future<Void> both = real.onLoop(() -> {
-            Future<Void> batch = appender.append(stripe, events(1, 3)).onComplete(done -> order.add("batch"));
+            Future<Void> batch =
+                    appender.append(stripe, NewEntries.plain(events(1, 3))).onComplete(done -> order.add("batch"));
             Future<LiveLogState> state = appender.state(stripe).onComplete(done -> order.add("state"));
             return Future.join(batch, state).mapEmpty();
         });
@@ -194,7 +195,7 @@ final class RedisAnswersIT {
         List<Future<Void>> futures = await(real.onLoop(() -> {
             List<Future<Void>> sent = new ArrayList<>();
             for (int i = 1; i <= 1_000; i++) {
-                sent.add(appender.append(stripe, List.of(event(i))));
+                sent.add(appender.append(stripe, NewEntries.plain(List.of(event(i)))));
             }
             return Future.succeededFuture(sent);
         }));
@@ -237,7 +238,7 @@ final class RedisAnswersIT {
         List<Future<Void>> futures = await(real.onLoop(() -> {
             List<Future<Void>> sent = new ArrayList<>();
             for (int i = 1; i <= 5; i++) {
-                sent.add(appender.append(stripe, List.of(event(i, big))));
+                sent.add(appender.append(stripe, NewEntries.plain(List.of(event(i, big)))));
             }
             return Future.succeededFuture(sent);
         }));
@@ -331,15 +332,16 @@ final class RedisAnswersIT {
         try (RealLiveLog strict = new RealLiveLog(settings, RealLiveLog.OWNER, clock)) {
             assertNotNull(await(strict.log().open(false)));
             StripeAppender its = strict.appender();
-            Future<Void> open = strict.onLoop(() -> its.append(stripe, List.of(event(1))));
+            Future<Void> open = strict.onLoop(() -> its.append(stripe, NewEntries.plain(List.of(event(1)))));
             Waiting.await().until(() -> passedNs.addAndGet(1_000_000_000) > 0 && open.isComplete());
             assertEquals(Kind.UNKNOWN, kindOf(open));
-            assertEquals(Kind.NOT_NOW, kindOf(strict.onLoop(() -> its.append(stripe, List.of(event(2))))));
+            assertEquals(
+                    Kind.NOT_NOW, kindOf(strict.onLoop(() -> its.append(stripe, NewEntries.plain(List.of(event(2)))))));
             assertEquals(longs(1, 1), ordinals(all()));
             try (RedisProcess replica =
                     RedisProcess.start("--replicaof", "127.0.0.1", Integer.toString(redis.port()))) {
                 Waiting.await().until(() -> strict.log().replicas().trouble().isEmpty());
-                await(strict.onLoop(() -> its.append(stripe, List.of(event(2)))));
+                await(strict.onLoop(() -> its.append(stripe, NewEntries.plain(List.of(event(2))))));
                 assertEquals(List.of("2"), replica.ask("XLEN", key));
             }
         }

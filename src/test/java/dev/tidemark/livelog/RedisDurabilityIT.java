@@ -87,7 +87,8 @@ final class RedisDurabilityIT {
         Future<List<Future<Void>>> sending = real.onLoop(() -> {
             List<Future<Void>> sent = new ArrayList<>();
             for (long i = 0; i < 100; i++) {
-                sent.add(appender.append(stripe, events(held + i * BATCH + 1, held + (i + 1) * BATCH)));
+                sent.add(appender.append(
+                        stripe, NewEntries.plain(events(held + i * BATCH + 1, held + (i + 1) * BATCH))));
             }
             return Future.succeededFuture(sent);
         });
@@ -120,7 +121,7 @@ final class RedisDurabilityIT {
             StripeAppender appender = real.appender();
             await(real.onLoop(() -> appender.create(stripe)));
             await(real.onLoop(() -> appender.create(empty)));
-            await(real.onLoop(() -> appender.append(stripe, events(1, 3))));
+            await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 3)))));
             await(real.onLoop(() -> appender.fence(stripe, at(50))));
             redis.ask("BGREWRITEAOF");
             await().until(() -> redis.ask("INFO", "persistence").toString().contains("aof_rewrite_in_progress:0"));
@@ -132,8 +133,10 @@ final class RedisDurabilityIT {
             assertEquals(at(60), await(real.log().state(empty)).lastGenerated());
             assertTrue(await(real.log().state(empty)).exists());
             StripeAppender appender = real.appender();
-            assertEquals(Kind.ID_TOO_LOW, kindOf(real.onLoop(() -> appender.append(stripe, List.of(event(40))))));
-            await(real.onLoop(() -> appender.append(stripe, List.of(event(51)))));
+            assertEquals(
+                    Kind.ID_TOO_LOW,
+                    kindOf(real.onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(40)))))));
+            await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(51))))));
         }
     }
 }

@@ -106,7 +106,7 @@ final class RedisFaultsIT {
     }
 
     private Future<Void> append(StripeAppender appender, long from, long through) {
-        return real.onLoop(() -> appender.append(stripe, events(from, through)));
+        return real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(from, through))));
     }
 
     private List<Long> stored() {
@@ -192,7 +192,7 @@ final class RedisFaultsIT {
         List<Future<Void>> open = await(real.onLoop(() -> {
             List<Future<Void>> sent = new ArrayList<>();
             for (int i = 1; i <= 20; i++) {
-                sent.add(appender.append(stripe, List.of(event(i, big))));
+                sent.add(appender.append(stripe, NewEntries.plain(List.of(event(i, big)))));
             }
             return Future.succeededFuture(sent);
         }));
@@ -214,7 +214,9 @@ final class RedisFaultsIT {
         proxy.deaf(true);
         String big = "x".repeat(18 << 20);
         clock.runFor(Waiting.DEADLINE_MS);
-        assertEquals(Kind.UNKNOWN, kindOf(ending.onLoop(() -> appender.append(stripe, List.of(event(1, big))))));
+        assertEquals(
+                Kind.UNKNOWN,
+                kindOf(ending.onLoop(() -> appender.append(stripe, NewEntries.plain(List.of(event(1, big)))))));
         long started = System.nanoTime();
         ending.close();
         long ms = (System.nanoTime() - started) / 1_000_000;
@@ -232,7 +234,7 @@ final class RedisFaultsIT {
             clock.runFor(6_000);
             Waiting.ms(6_000);
             assertEquals(0, lost.get());
-            await(idle.onLoop(() -> appender.append(stripe, events(1, 3))));
+            await(idle.onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 3)))));
         }
     }
 

@@ -127,7 +127,7 @@ final class RedisPacksIT {
             Future<?> all = Future.all(
                     packed(1, 10),
                     packed(11, 20),
-                    noted(answers, "21", appender.append(stripe, events(21, 21))),
+                    noted(answers, "21", appender.append(stripe, NewEntries.plain(events(21, 21)))),
                     packed(22, 30));
             proxy.cut();
             return all;

@@ -140,7 +140,7 @@ public final class RedisProcess implements AutoCloseable {
 
     public static RedisBinary binary() throws IOException {
         String path = System.getProperty("tidemark.redis.path", "");
-        return path.isEmpty() ? OldestRedis.orShipped() : RedisBinary.find(path, Path.of("target", "redis-bin"));
+        return path.isEmpty() ? OldestRedis.orShipped() : RedisBinary.find(path, Path.of("target", "redis-bin"), false);
     }
 
     private void awaitReady() throws IOException {

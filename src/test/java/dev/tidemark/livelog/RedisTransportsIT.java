@@ -33,7 +33,7 @@ final class RedisTransportsIT {
             await(real.log().open(false));
             StripeAppender appender = real.appender();
             await(real.onLoop(() -> appender.create(stripe)));
-            await(real.onLoop(() -> appender.append(stripe, events(1, 200))));
+            await(real.onLoop(() -> appender.append(stripe, NewEntries.plain(events(1, 200)))));
             LiveLogPage page = await(real.log().range(stripe, Position.ZERO, Position.MAX, 1_000));
             assertEquals(longs(1, 200), ordinals(page));
         }

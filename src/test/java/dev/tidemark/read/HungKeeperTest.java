@@ -20,6 +20,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.Setting;
 import dev.tidemark.event.settings.StreamSettings;
 import dev.tidemark.keeper.ArchivedState;
+import dev.tidemark.keeper.Durability;
 import dev.tidemark.keeper.FakeAcknowledged;
 import dev.tidemark.keeper.IdReservation;
 import dev.tidemark.keeper.KeeperGroup;
@@ -29,6 +30,7 @@ import dev.tidemark.keeper.StreamDirectory;
 import dev.tidemark.keeper.memory.MemoryPool;
 import dev.tidemark.livelog.FakeLiveLog;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.runtime.Workers;
@@ -111,7 +113,15 @@ class HungKeeperTest {
                 vertx, clock, 4, liveLog, reservation, KeeperLimits.of(256 << 20, 64 << 20, 60_000), new MemoryPool());
         CallerContext callers = CallerContext.of(vertx);
         directory = new StreamDirectory(
-                new Catalog(new Store(), null, StreamSettings.DEFAULT, clock, new Random(Seed.value()), callers),
+                new Catalog(
+                        new Store(),
+                        null,
+                        StreamSettings.DEFAULT,
+                        List.of(),
+                        0,
+                        clock,
+                        new Random(Seed.value()),
+                        callers),
                 keepers,
                 live -> Future.succeededFuture(),
                 NoSources.NONE,
@@ -120,7 +130,7 @@ class HungKeeperTest {
                 Integer.MAX_VALUE,
                 clock,
                 callers);
-        done(keepers.start(nothing));
+        done(keepers.start(nothing, Durability.UNKNOWN));
         stream = done(directory.put(new StreamName("four"), Map.of(Setting.STRIPES, 4L))).stream();
         reads = reads(clock, TimeUnit.SECONDS.toMillis(Waiting.DEADLINE_S));
         hastyReads = reads(clock, TIMEOUT_MS);
@@ -129,19 +139,22 @@ class HungKeeperTest {
     private StreamReads reads(Clock clock, long timeoutMs) {
         MemoryArchive archive = new MemoryArchive(stream.id().generation());
         WorkerExecutor workers = vertx.createSharedWorkerExecutor("read");
-        return new StreamReads(new StreamReads.Ports(
-                directory,
-                live -> archive,
-                liveLog,
-                Workers.of(workers),
-                Workers.of(workers),
-                Workers.of(workers),
-                keepers,
-                timeoutMs,
-                new VertxLoops(vertx),
-                live -> FoldStatus.NONE,
-                stream -> 0,
-                clock));
+        return new StreamReads(
+                new StreamReads.Ports(
+                        directory,
+                        live -> archive,
+                        liveLog,
+                        Workers.of(workers),
+                        Workers.of(workers),
+                        Workers.of(workers),
+                        keepers,
+                        timeoutMs,
+                        new VertxLoops(vertx),
+                        live -> FoldStatus.NONE,
+                        stream -> 0,
+                        clock),
+                ReadLimits.DEFAULT,
+                ClientMemory.unlimited());
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package dev.tidemark.read;
 
+import static dev.tidemark.support.HeaderSample.assertMatches;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -203,7 +204,8 @@ final class SimulatedSearches {
         SubscribeRequest request =
                 new SubscribeRequest(n < 0 ? "earliest" : null, n, View.LIVE, false, SubscribeRequest.Slow.ARCHIVE);
         Position asked = newest();
-        Subscription subscription = search.subscribe(request, 1 + random.nextInt(6_000), sieves, recorder);
+        Subscription subscription =
+                search.subscribe(request, 1 + random.nextInt(6_000), sieves, recorder, recorder::searched);
         subscriptions.add(subscription);
         checks.add(() -> {
             if (recorder.problem != null) {

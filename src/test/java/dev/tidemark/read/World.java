@@ -30,6 +30,7 @@ import dev.tidemark.livelog.LiveLogState;
 import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.PageCollector;
 import dev.tidemark.read.merge.StreamSource;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.EventLoop;
 import dev.tidemark.runtime.Workers;
@@ -703,12 +704,12 @@ public final class World implements LiveStream, Workers, EventLoop, Clock, Strea
     }
 
     public StreamReads reads() {
-        return new StreamReads(ports());
+        return new StreamReads(ports(), ReadLimits.DEFAULT, ClientMemory.unlimited());
     }
 
     /** Reads with another archive in the place of this world's. */
     public StreamReads reads(ArchiveReader folded) {
-        return new StreamReads(ports(folded));
+        return new StreamReads(ports(folded), ReadLimits.DEFAULT, ClientMemory.unlimited());
     }
 
     public StreamSource source() {

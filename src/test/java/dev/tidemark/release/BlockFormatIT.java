@@ -85,9 +85,12 @@ class BlockFormatIT extends FormatSample {
     /** The command of an older version doesn't say which formats it reads. */
     @Test
     void aClientThatNamesNoFormatGetsSegmentsWithoutBlocks() throws IOException {
-        Backup backup = Backup.open(StoreUrl.parse(
-                        Files.createDirectories(work.resolve("plain")).toUri().toString())
-                .open());
+        Backup backup = Backup.open(
+                StoreUrl.parse(Files.createDirectories(work.resolve("plain"))
+                                .toUri()
+                                .toString())
+                        .open(),
+                hole -> {});
         try (ServerProcess server = startFilled()) {
             for (String stream : STREAMS) {
                 String record = server.api().get(Api.stream(stream) + "/record").text();
@@ -95,7 +98,7 @@ class BlockFormatIT extends FormatSample {
                 backup.record(id, record);
                 byte[] segment =
                         server.api().get(Api.stream(stream) + "/segment").bytes();
-                assertTrue(backup.add(id, new ByteArrayInputStream(segment)) > 0);
+                assertTrue(backup.add(id, new ByteArrayInputStream(segment), () -> {}) > 0);
             }
         }
         restore("plain");

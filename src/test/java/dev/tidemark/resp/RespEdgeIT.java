@@ -7,6 +7,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Cursor;
@@ -22,6 +23,7 @@ import dev.tidemark.read.Reads;
 import dev.tidemark.resp.command.CommandOptions;
 import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.stream.Streams;
@@ -124,7 +126,7 @@ class RespEdgeIT {
 
     private RespSocket connect(int entriesMax, CommandOptions.OnGap onGap) throws Exception {
         Clock clock = Clock.system();
-        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clock);
+        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), clock);
         int port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
@@ -132,9 +134,9 @@ class RespEdgeIT {
                         new ServerKeyspace(fake(Streams.class), fake(Reads.class)),
                         null,
                         new BodyMemory(0, clock),
-                        AccessControl.open(vertx, clock),
+                        new AccessControl(null, null, vertx, clock),
                         new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
-                        new ClientLimits(10, ClientLimits.NONE, clock),
+                        new ClientLimits(10, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
                         new PortWarnings(clock),
@@ -143,7 +145,7 @@ class RespEdgeIT {
                 new RespOptions(
                         "127.0.0.1",
                         port,
-                        new CommandOptions(entriesMax, onGap, CommandOptions.OnExpire.REFUSE),
+                        new CommandOptions(entriesMax, onGap, CommandOptions.OnExpire.REFUSE, false, false),
                         null,
                         20_000,
                         1_000));

@@ -51,7 +51,7 @@ class RespErasedIT {
 
     @BeforeEach
     void connect() throws IOException {
-        redis = RedisProcess.start(RedisBinary.find("", dir), "--appendonly", "no", "--hz", "100");
+        redis = RedisProcess.start(RedisBinary.find("", dir, false), "--appendonly", "no", "--hz", "100");
         ours = new RespSocket(PORT);
         theirs = new RespSocket(redis.port());
     }

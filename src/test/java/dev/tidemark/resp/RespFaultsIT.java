@@ -9,6 +9,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.Limits;
 import dev.tidemark.event.chunk.Slice;
@@ -27,6 +28,7 @@ import dev.tidemark.resp.command.CommandOptions;
 import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.WritePorts;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.stream.Streams;
 import dev.tidemark.support.Waiting;
@@ -78,7 +80,7 @@ class RespFaultsIT {
 
     private void connect(long bytesPerSecond) throws Exception {
         Clock clock = Clock.system();
-        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, clock);
+        ConnectionMemory memory = new ConnectionMemory(64 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), clock);
         port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 RespEdge.Parts.of(
@@ -87,15 +89,16 @@ class RespFaultsIT {
                         new ServerKeyspace(fake(Streams.class), fake(Reads.class)),
                         new WritePorts(fake(Writes.class), fake(Groups.class), new Limits(1_000, 1 << 20, 3, 1 << 20)),
                         new BodyMemory(0, clock),
-                        AccessControl.open(vertx, clock),
+                        new AccessControl(null, null, vertx, clock),
                         new Connections(10, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
-                        new ClientLimits(10, bytesPerSecond, clock),
+                        new ClientLimits(10, bytesPerSecond, new FilterLimit(FilterLimit.DEFAULT), clock),
                         new PortWarnings(clock),
                         clock),
                 new RespOptions(
                         "127.0.0.1",
                         port,
-                        new CommandOptions(100, CommandOptions.OnGap.ERROR, CommandOptions.OnExpire.REFUSE),
+                        new CommandOptions(
+                                100, CommandOptions.OnGap.ERROR, CommandOptions.OnExpire.REFUSE, false, false),
                         null,
                         20_000,
                         15_000));

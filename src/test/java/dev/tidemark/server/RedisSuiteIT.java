@@ -7,6 +7,7 @@ import dev.tidemark.access.AccessControl;
 import dev.tidemark.edge.ClientLimits;
 import dev.tidemark.edge.ConnectionMemory;
 import dev.tidemark.edge.Connections;
+import dev.tidemark.edge.FilterLimit;
 import dev.tidemark.edge.RefusalLog;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.ingest.BodyMemory;
@@ -17,6 +18,7 @@ import dev.tidemark.resp.ServerKeyspace;
 import dev.tidemark.resp.command.CommandOptions;
 import dev.tidemark.resp.command.PortWarnings;
 import dev.tidemark.resp.command.ScanCursors;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxLoops;
 import dev.tidemark.server.config.Configuration;
@@ -83,7 +85,8 @@ class RedisSuiteIT {
     private int port(ShardMetrics parts, PlainRedis redis) throws Exception {
         StillInRedis view = new StillInRedis(redis, parts.reads());
         Clock clock = Clock.system();
-        ConnectionMemory memory = new ConnectionMemory(256 << 20, () -> Long.MAX_VALUE, clock);
+        ConnectionMemory memory =
+                new ConnectionMemory(256 << 20, () -> Long.MAX_VALUE, ClientMemory.unlimited(), clock);
         int port = TestJvms.freePort();
         RespEdge edge = new RespEdge(
                 new RespEdge.Parts(
@@ -91,9 +94,9 @@ class RedisSuiteIT {
                         new ServerKeyspace(view.streams(parts.streams()), view.reads()),
                         null,
                         new BodyMemory(0, clock),
-                        AccessControl.open(vertx, clock),
+                        new AccessControl(null, null, vertx, clock),
                         new Connections(100, memory, new RefusalLog(Clock.system(), (ms, task) -> {})),
-                        new ClientLimits(100, ClientLimits.NONE, clock),
+                        new ClientLimits(100, ClientLimits.NONE, new FilterLimit(FilterLimit.DEFAULT), clock),
                         new ScanCursors(0),
                         new AtomicInteger(),
                         new PortWarnings(clock),
@@ -102,7 +105,8 @@ class RedisSuiteIT {
                 new RespOptions(
                         "127.0.0.1",
                         port,
-                        new CommandOptions(100_000, CommandOptions.OnGap.CONTINUE, CommandOptions.OnExpire.REFUSE),
+                        new CommandOptions(
+                                100_000, CommandOptions.OnGap.CONTINUE, CommandOptions.OnExpire.REFUSE, false, false),
                         null,
                         20_000,
                         1_000));

@@ -147,7 +147,7 @@ class ShardIT {
         void start(long epoch) {
             await(shards.start(0, epoch, false));
             api = new Api("http://127.0.0.1:"
-                    + await(ShardWarmUp.listen(node, shards.server(0), AccessControl.open(vertx, clock)))
+                    + await(ShardWarmUp.listen(node, shards.server(0), new AccessControl(null, null, vertx, clock)))
                             .port());
         }
 
@@ -201,7 +201,8 @@ class ShardIT {
         Host host = owner(1);
         await(host.shards.start(1, 1, false));
         Api other = new Api("http://127.0.0.1:"
-                + await(ShardWarmUp.listen(host.node, host.shards.server(1), AccessControl.open(vertx, clock)))
+                + await(ShardWarmUp.listen(
+                                host.node, host.shards.server(1), new AccessControl(null, null, vertx, clock)))
                         .port());
         assertEquals(201, host.api.put("cached", "{\"tail_capacity\":10000}").status());
         String event = '"' + "x".repeat(10_000) + '"';

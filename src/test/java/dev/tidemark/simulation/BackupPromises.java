@@ -263,7 +263,9 @@ final class BackupPromises {
                                     && found.segments()
                                             .through()
                                             .equals(wanted.segments().through())
-                                    && !found.pruned().isAfter(wanted.pruned())),
+                                    && !found.segments()
+                                            .skipped()
+                                            .isAfter(wanted.segments().skipped())),
                     "the restore of a cluster lacks some of %s",
                     part);
         }

@@ -222,7 +222,9 @@ final class Backups {
     }
 
     private void check(boolean hasSucceeded, boolean restores) throws IOException {
-        String warning = UnfinishedRunFile.warning(store).orElse("");
+        String warning = UnfinishedRunFile.read(store)
+                .map(UnfinishedRunFile.Unfinished::warning)
+                .orElse("");
         world.check(!hasSucceeded || warning.isEmpty(), "after a complete backup there is a %s", warning);
         List<String> unrecorded = new BackupCheck(store).unrecorded();
         world.check(unrecorded.isEmpty(), "in the backup, %s", unrecorded);
@@ -370,7 +372,13 @@ final class Backups {
             Path data = site.owner.machine.remains();
             var unused = offline(() -> {
                 Disk.deleteTree(data);
-                return OfflineRestore.run(store, data, stream -> {}, progress -> {});
+                return OfflineRestore.run(
+                                store,
+                                data,
+                                new OfflineRestore.Options(false, false, false),
+                                stream -> {},
+                                progress -> {})
+                        .leftOut();
             });
         }
         model.restore(cuts);
@@ -399,7 +407,13 @@ final class Backups {
             Path data = site.owner.machine.remains();
             var unused = offline(() -> {
                 Disk.deleteTree(data);
-                return OfflineRestore.run(backup, data, acceptsLoss, stream -> {}, warnings::add);
+                return OfflineRestore.run(
+                                backup,
+                                data,
+                                new OfflineRestore.Options(acceptsLoss, false, false),
+                                stream -> {},
+                                warnings::add)
+                        .leftOut();
             });
         }
     }

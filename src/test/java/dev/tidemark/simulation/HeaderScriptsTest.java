@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.tidemark.event.Headers;
 import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.filter.Filter;
+import dev.tidemark.event.filter.Sieve;
 import dev.tidemark.event.id.EventId;
 import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamName;
@@ -83,7 +84,7 @@ class HeaderScriptsTest {
         for (boolean descending : List.of(false, true)) {
             HeaderSample.assertAll(json(read(s, whole(descending))));
             HeaderSample.assertMatches(
-                    json(filter.keep(read(s, whole(descending).thinnedBy(filter)))));
+                    json(new Sieve(filter).keep(read(s, whole(descending).thinnedBy(filter)))));
         }
         List<JsonObject> tail = json(
                 s.call(backend -> backend.reads().tail(S, 99, View.LIVE, BYTES)).events());

@@ -42,7 +42,12 @@ record RestoredStream(
     /** Restores a backup into a new directory, reads all that is there, and removes the directory. */
     static Map<StreamName, RestoredStream> allOf(ObjectStore backup, Path directory) throws IOException {
         Map<StreamId, List<String>> damage = new HashMap<>();
-        OfflineRestore.run(backup, directory, stream -> damage.put(stream.stream(), stream.damage()), progress -> {});
+        OfflineRestore.run(
+                backup,
+                directory,
+                new OfflineRestore.Options(false, false, false),
+                stream -> damage.put(stream.stream(), stream.damage()),
+                progress -> {});
         Remains remains = new Remains();
         remains.searchFiles(directory);
         Map<StreamName, RestoredStream> all = new TreeMap<>();

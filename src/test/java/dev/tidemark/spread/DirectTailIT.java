@@ -30,6 +30,7 @@ import dev.tidemark.read.View;
 import dev.tidemark.remote.ShardReads;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.spread.merge.SpreadTail;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -196,7 +197,8 @@ class DirectTailIT {
                     callers,
                     FakeClock.atStart(),
                     5_000,
-                    5_000);
+                    5_000,
+                    ClientMemory.unlimited());
             return new SpreadTail(new SpreadStream(spread, ports, () -> {}), n, View.LIVE, bytesMax, 5_000)
                     .read()
                     .await();

@@ -10,6 +10,7 @@ import dev.tidemark.fold.SimulatedLoop;
 import dev.tidemark.read.Seam;
 import dev.tidemark.read.StreamState;
 import dev.tidemark.remote.Shards;
+import dev.tidemark.runtime.ClientMemory;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.lang.reflect.Proxy;
@@ -51,7 +52,9 @@ final class ScriptedMembers {
             }
         };
         return new SpreadStream(
-                spread, new SpreadPorts(shards, () -> loop, Promise::promise, clock, 2_000, 1_000), () -> {});
+                spread,
+                new SpreadPorts(shards, () -> loop, Promise::promise, clock, 2_000, 1_000, ClientMemory.unlimited()),
+                () -> {});
     }
 
     static Future<?> silence() {

@@ -14,6 +14,7 @@ import dev.tidemark.event.id.StreamName;
 import dev.tidemark.read.Verification.Step;
 import dev.tidemark.remote.Shards;
 import dev.tidemark.runtime.CallerContext;
+import dev.tidemark.runtime.ClientMemory;
 import dev.tidemark.stream.ArchiveCut;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -91,7 +92,8 @@ class SpreadVerificationTest {
                 callers,
                 FakeClock.atStart(),
                 1,
-                1);
+                1,
+                ClientMemory.unlimited());
         SpreadVerification check = new SpreadVerification(new SpreadStream(new Spread(ID, 3, false), ports, () -> {}));
         List<Step> steps = new ArrayList<>();
         do {

@@ -22,6 +22,6 @@ public final class InstalledRedis {
         all[0] = "--appendonly";
         all[1] = "no";
         System.arraycopy(more, 0, all, 2, more.length);
-        return RedisProcess.start(RedisBinary.find(String.valueOf(installed.getParent()), dir), all);
+        return RedisProcess.start(RedisBinary.find(String.valueOf(installed.getParent()), dir, false), all);
     }
 }

@@ -310,7 +310,8 @@ class ClusterInitTest {
     void unfitSourcesAreRefusedBeforeAnythingIsCopied() throws IOException {
         assertRefused("has no tier", () -> init(new MemoryStore(), target, plain()));
         MemoryStore other = new MemoryStore();
-        Backup.open(other).record(first.id(), RecordText.file(new StreamRecord(first.id(), Map.of(), 1, false)));
+        Backup.open(other, hole -> {})
+                .record(first.id(), RecordText.file(new StreamRecord(first.id(), Map.of(), 1, false)));
         assertRefused("is a backup", () -> init(other, target, plain()));
         new TierOwner(other, "node", 1, dir).claimAfter("");
         assertRefused("belongs to a cluster", () -> init(other, target, plain()));

@@ -78,9 +78,18 @@ class LeavingFileIT {
             this.point = point;
             real = files.open(dir.resolve("archive"));
             points = new ArchivePoints(real);
-            sources = List.of(new TierUpload.Source(real.id(), StreamSettings.DEFAULT, () -> points.archive, 0));
+            sources = List.of(new TierUpload.Source(
+                    real.id(),
+                    StreamSettings.DEFAULT,
+                    () -> points.archive,
+                    0,
+                    Position.ZERO,
+                    Position.ZERO,
+                    Position.MAX,
+                    Position.ZERO,
+                    TierUpload.Spare.NONE));
             tier = start();
-            tiered = tier.over(points.archive, real.id(), 1);
+            tiered = tier.over(points.archive, real.id(), 1, () -> tier.safe(real.id()));
             List<Event> old = new ArrayList<>();
             for (int i = 0; i < OLD_EVENTS; i++) {
                 Position id = Sample.at(i, 0);
@@ -154,7 +163,7 @@ class LeavingFileIT {
 
         /** Backs up as the command does, and returns the holes that this names. */
         List<String> backUp(ObjectStore into, ArchiveReader from, int format) throws IOException {
-            Backup backup = Backup.open(into);
+            Backup backup = Backup.open(into, hole -> {});
             backup.record(real.id(), real.copy(Position.ZERO).record());
             World world = new World();
             while (backup.through(real.id()).isBefore(real.watermark())) {
@@ -163,7 +172,7 @@ class LeavingFileIT {
                         .result()
                         .inFormat(format);
                 byte[] segment = joined(() -> copy.next().result());
-                assertTrue(backup.add(real.id(), new ByteArrayInputStream(segment)) > 0);
+                assertTrue(backup.add(real.id(), new ByteArrayInputStream(segment), () -> {}) > 0);
             }
             return backup.holes();
         }
@@ -260,7 +269,7 @@ class LeavingFileIT {
             List<Supplier<byte[]>> given = new ArrayList<>();
             scene.leaveDuring(same -> given.add(same.tiered.copiedBlankedSegment(Position.ZERO, erasure)));
             byte[] blanked = joined(scene.tiered.copiedBlankedSegment(Position.ZERO, erasure));
-            assertNotEquals(blanked.length, joined(scene.tiered.copiedSegment(Position.ZERO)).length);
+            assertNotEquals(blanked.length, joined(scene.tiered.copiedPlainSegment(Position.ZERO)).length);
             if (given.get(0) != null) {
                 assertArrayEquals(blanked, joined(given.get(0)));
             }
@@ -294,7 +303,8 @@ class LeavingFileIT {
                 Tier later = scene.start();
                 // This lists the tier, and looks at no stream.
                 later.upload.uploadNow(List.of());
-                ArchiveReader archive = later.over(scene.points.archive, scene.real.id(), 1);
+                ArchiveReader archive =
+                        later.over(scene.points.archive, scene.real.id(), 1, () -> later.safe(scene.real.id()));
                 scene.during(same -> read.accept(archive), later.upload::finish);
             });
         }

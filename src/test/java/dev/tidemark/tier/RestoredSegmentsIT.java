@@ -30,11 +30,11 @@ class RestoredSegmentsIT {
     /** The segments are named 0 to 9, 10 to 19, and 20 to 29. The second has the events from 5 on. */
     private StreamArchive restore(TierScene scene) throws IOException {
         StreamArchive archive = scene.stream("s");
-        Backup backup = Backup.open(store);
+        Backup backup = Backup.open(store, hole -> {});
         backup.record(archive.id(), RecordText.file(archive.record()));
         for (Position after : List.of(Position.ZERO, Sample.at(4, 0), Sample.at(19, 0))) {
             ArchiveContract.fold(archive, Sample.run(archive.events(), archive.events() + 1, 10));
-            assertTrue(backup.add(archive.id(), sent(archive, after)) > 0);
+            assertTrue(backup.add(archive.id(), sent(archive, after), () -> {}) > 0);
         }
         scene.upload();
         return archive;

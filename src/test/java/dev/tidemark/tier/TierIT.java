@@ -100,7 +100,16 @@ class TierIT {
 
     private void serve(StreamArchive archive) {
         sources.clear();
-        sources.add(new TierUpload.Source(archive.id(), settings, () -> archive, 0));
+        sources.add(new TierUpload.Source(
+                archive.id(),
+                settings,
+                () -> archive,
+                0,
+                Position.ZERO,
+                Position.ZERO,
+                Position.MAX,
+                Position.ZERO,
+                TierUpload.Spare.NONE));
     }
 
     /** Folds some MB, and a loss before them. */
@@ -217,7 +226,7 @@ class TierIT {
         serve(newest);
         FaultyStore read = store();
         Tier other = tier(read, "two");
-        ArchiveReader tiered = other.over(newest, newest.id(), 1);
+        ArchiveReader tiered = other.over(newest, newest.id(), 1, () -> other.safe(newest.id()));
         assertThrows(ArchiveException.class, () -> tiered.read(Position.ZERO, Position.MAX, 1, 1), "not known yet");
         assertEquals(List.of(), tiered.removed());
         beat(other);
@@ -260,7 +269,7 @@ class TierIT {
         serve(newest);
         Tier other = tier(store(), "two");
         beat(other);
-        assertSameReads(archive, other.over(newest, newest.id(), 1));
+        assertSameReads(archive, other.over(newest, newest.id(), 1, () -> other.safe(newest.id())));
         assertEquals(archive.count(), newest.count());
     }
 
@@ -290,7 +299,7 @@ class TierIT {
         serve(next);
         Tier other = tier(store(), "two");
         beat(other);
-        ArchiveReader tiered = other.over(next, next.id(), 1);
+        ArchiveReader tiered = other.over(next, next.id(), 1, () -> other.safe(next.id()));
         assertEquals(good.stream().map(Event::id).toList(), falling(tiered, Position.MAX, Position.ZERO, 7));
         if (next.count().lost() == 0) {
             assertEquals(next.watermark(), other.safe(next.id()), "Redis must keep what it has of that segment");
@@ -338,7 +347,8 @@ class TierIT {
         beat(other);
         beat(other);
         assertEquals(
-                Sample.at(2 * Sample.DAY_MS, 0), other.over(next, next.id(), 1).earliest());
+                Sample.at(2 * Sample.DAY_MS, 0),
+                other.over(next, next.id(), 1, () -> other.safe(next.id())).earliest());
         assertEquals(2, segments());
     }
 
@@ -374,7 +384,7 @@ class TierIT {
         store.duringPut = () -> {};
         store.failing = 0;
         tier.upload.finish();
-        assertSameReads(archive, tier.over(archive, archive.id(), 1));
+        assertSameReads(archive, tier.over(archive, archive.id(), 1, () -> tier.safe(archive.id())));
         assertEquals(archive.count(), newest("new").count());
     }
 
@@ -456,7 +466,16 @@ class TierIT {
     @Test
     void theCutOfASpreadStreamRemovesNeitherLocalEventsNorTheNewestFile() throws IOException {
         StreamArchive archive = files.open(dir.resolve("archive"));
-        sources.add(new TierUpload.Source(archive.id(), settings, () -> archive, 0, Position.MAX));
+        sources.add(new TierUpload.Source(
+                archive.id(),
+                settings,
+                () -> archive,
+                0,
+                Position.MAX,
+                Position.ZERO,
+                Position.MAX,
+                Position.ZERO,
+                TierUpload.Spare.NONE));
         Tier tier = tier(store(), "one");
         for (int i = -2; i < 3; i++) {
             fold(archive, Sample.DAY_MS + i * 60_000L, 1);
@@ -465,7 +484,18 @@ class TierIT {
         beat(tier);
         assertEquals(5, segments());
         StreamArchive next = newest("new");
-        sources.set(0, new TierUpload.Source(archive.id(), settings, () -> next, 0, Position.MAX));
+        sources.set(
+                0,
+                new TierUpload.Source(
+                        archive.id(),
+                        settings,
+                        () -> next,
+                        0,
+                        Position.MAX,
+                        Position.ZERO,
+                        Position.MAX,
+                        Position.ZERO,
+                        TierUpload.Spare.NONE));
         beat(tier);
         assertEquals(3, segments());
     }
@@ -535,7 +565,16 @@ class TierIT {
                     }
                     return method.invoke(archive, arguments);
                 });
-        sources.add(new TierUpload.Source(archive.id(), settings, () -> watched, 0));
+        sources.add(new TierUpload.Source(
+                archive.id(),
+                settings,
+                () -> watched,
+                0,
+                Position.ZERO,
+                Position.ZERO,
+                Position.MAX,
+                Position.ZERO,
+                TierUpload.Spare.NONE));
         for (int i = 1; i <= 140; i++) {
             ArchiveContract.fold(archive, List.of(Sample.event(Sample.at(i, 0), i, new byte[512 << 10])));
         }
@@ -561,7 +600,7 @@ class TierIT {
         serve(newest);
         Tier other = tier(store(), "two");
         beat(other);
-        ArchiveReader tiered = other.over(newest, newest.id(), 1);
+        ArchiveReader tiered = other.over(newest, newest.id(), 1, () -> other.safe(newest.id()));
         assertEquals(Gap.Reason.EXPIRED, tiered.removed().get(0).reason());
         var unused = archive.prune(tiered.earliest(), Long.MAX_VALUE, 0, Position.MAX);
         assertSameReads(archive, tiered);
@@ -586,7 +625,7 @@ class TierIT {
             assertEquals(archive.watermark(), tier.safe(archive.id()));
         }
         assertTrue(moved.size() >= 4);
-        ArchiveReader tiered = tier.over(archive, archive.id(), 1);
+        ArchiveReader tiered = tier.over(archive, archive.id(), 1, () -> tier.safe(archive.id()));
         for (int day = 1; day < 4; day++) {
             assertTrue(tier.readable(archive.id()).isAfter(Sample.at(day * Sample.DAY_MS, 0)));
             var unused = archive.prune(Sample.at(day * Sample.DAY_MS, 0), Long.MAX_VALUE, 0, Position.MAX);
@@ -604,10 +643,10 @@ class TierIT {
         FaultyStore store = store();
         store.failing = 100;
         Tier later = tier(store, "one");
-        ArchiveReader reads = later.over(again, again.id(), 1);
+        ArchiveReader reads = later.over(again, again.id(), 1, () -> later.safe(again.id()));
         beat(later);
         assertThrows(ArchiveException.class, () -> reads.read(Position.ZERO, Position.MAX, 1, 1));
-        assertThrows(ArchiveException.class, () -> reads.copiedSegment(Position.ZERO));
+        assertThrows(ArchiveException.class, () -> reads.copiedPlainSegment(Position.ZERO));
         assertEquals(whole.events(), reads.events());
         assertEquals(Position.ZERO, later.safe(again.id()), "nothing is trimmed before the tier was seen");
         store.failing = 0;
@@ -617,26 +656,26 @@ class TierIT {
         Tier elsewhere = tier(new MemoryStore(), "one");
         beat(elsewhere);
         assertTrue(elsewhere.metrics.warning().contains("the tier is empty"), elsewhere.metrics::warning);
-        ArchiveReader away = elsewhere.over(again, again.id(), 1);
+        ArchiveReader away = elsewhere.over(again, again.id(), 1, () -> elsewhere.safe(again.id()));
         assertThrows(ArchiveException.class, () -> away.read(Position.ZERO, Position.MAX, 1, 1));
     }
 
     /** The archive that a backup over the network gives. */
     private StreamArchive backedUp(ArchiveReader archive) throws IOException {
         DirectoryStore store = new DirectoryStore(dir.resolve("backup"));
-        Backup backup = Backup.open(store);
+        Backup backup = Backup.open(store, hole -> {});
         StreamId id = StreamArchiveIT.RECORD.id();
         backup.record(id, archive.copy(Position.ZERO).record());
         long bytes = 1;
         while (bytes > 0) {
-            Supplier<byte[]> copied = archive.copiedSegment(backup.through(id));
+            Supplier<byte[]> copied = archive.copiedPlainSegment(backup.through(id));
             Supplier<byte[]> pieces =
                     copied == null ? new SegmentPacker(archive.copy(backup.through(id)))::next : copied;
             ByteArrayOutputStream segment = new ByteArrayOutputStream();
             for (byte[] piece = pieces.get(); piece.length > 0; piece = pieces.get()) {
                 segment.writeBytes(piece);
             }
-            bytes = backup.add(id, new ByteArrayInputStream(segment.toByteArray()));
+            bytes = backup.add(id, new ByteArrayInputStream(segment.toByteArray()), () -> {});
         }
         new Restore(store, one -> assertEquals(0, one.lost())).run(dir.resolve("restored"));
         StreamArchive restored = files.open(dir.resolve("restored"));
@@ -752,7 +791,16 @@ class TierIT {
                 data,
                 1,
                 new Tier.Pace(LAG_MS, 60, true),
-                () -> List.of(new TierUpload.Source(taken.id(), settings, () -> taken, 0)),
+                () -> List.of(new TierUpload.Source(
+                        taken.id(),
+                        settings,
+                        () -> taken,
+                        0,
+                        Position.ZERO,
+                        Position.ZERO,
+                        Position.MAX,
+                        Position.ZERO,
+                        TierUpload.Spare.NONE)),
                 moved::add,
                 clock);
         slow.duringPut = () -> next.upload.runRound(false);
@@ -765,7 +813,7 @@ class TierIT {
         serve(third);
         Tier last = tier(store(), "three");
         beat(last);
-        assertSameReads(archive, last.over(third, third.id(), 1));
+        assertSameReads(archive, last.over(third, third.id(), 1, () -> last.safe(third.id())));
     }
 
     private TierOwner claim(long shardEpoch) throws IOException {
@@ -809,9 +857,8 @@ class TierIT {
         late.close();
 
         StreamArchive third = newest("third");
-        assertSameReads(
-                appointed ? longer : shorter,
-                uploaded(claim(appointed ? 3 : 0), third).over(third, third.id(), 1));
+        Tier tier = uploaded(claim(appointed ? 3 : 0), third);
+        assertSameReads(appointed ? longer : shorter, tier.over(third, third.id(), 1, () -> tier.safe(third.id())));
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.tidemark.archive.store.StreamArchive;
 import dev.tidemark.archive.store.StreamArchiveIT;
 import dev.tidemark.catalog.StreamRecord;
 import dev.tidemark.event.FakeClock;
+import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.settings.StreamSettings;
@@ -74,7 +75,16 @@ final class TierScene implements AutoCloseable {
 
     private static List<TierUpload.Source> sources(List<StreamArchive> some) {
         return some.stream()
-                .map(archive -> new TierUpload.Source(archive.id(), StreamSettings.DEFAULT, () -> archive, 0))
+                .map(archive -> new TierUpload.Source(
+                        archive.id(),
+                        StreamSettings.DEFAULT,
+                        () -> archive,
+                        0,
+                        Position.ZERO,
+                        Position.ZERO,
+                        Position.MAX,
+                        Position.ZERO,
+                        TierUpload.Spare.NONE))
                 .toList();
     }
 

@@ -346,11 +346,6 @@ public final class ReservationFile {
         return json.encode() + "\n";
     }
 
-    /** Replaces the reservation, and stores no progress marks. Fsyncs the file, except after {@link #restore}. */
-    public void write(Reservation reservation) {
-        write(reservation, before -> Progress.NONE);
-    }
-
     /** Replaces the reservation, and stores the progress that {@code advance} derives from the present one. */
     public synchronized void write(Reservation reservation, UnaryOperator<Progress> advance) {
         Progress next = advance.apply(progress);

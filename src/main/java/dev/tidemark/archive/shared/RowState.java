@@ -83,7 +83,17 @@ record RowState(
 
     /** The state of a new row, until {@link #withEntry} applies its first header. */
     static RowState before(EntryHeader first) {
-        return new RowState(0, "", "", 0, first.summary(), null, NO_PIECES, null, null, 0);
+        return new RowState(
+                0,
+                "",
+                "",
+                0,
+                first.summary(),
+                /* decoded= */ null,
+                NO_PIECES,
+                /* watermark= */ null,
+                /* copiedBefore= */ null,
+                0);
     }
 
     boolean is(Mark mark) {

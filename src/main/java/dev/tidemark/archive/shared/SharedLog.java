@@ -560,7 +560,17 @@ final class SharedLog {
     private void add(ChunkBuilder events, long entry, long ordinal, EntryHeader header, byte[] excerpts) {
         header.writeEntry(excerpts, encoded);
         Position id = at(entry);
-        var row = new ChunkBuilder.Row(0, id, id, ordinal, Event.NO_TIME, TYPE, null, false, false, false);
+        var row = new ChunkBuilder.Row(
+                0,
+                id,
+                id,
+                ordinal,
+                Event.NO_TIME,
+                TYPE,
+                null,
+                /* late= */ false,
+                /* provisional= */ false,
+                /* lineBreaks= */ false);
         events.addCopied(row, encoded.buffer(), 0, encoded.size(), encoded.size(), 0);
     }
 

@@ -1,8 +1,6 @@
 package dev.tidemark.event.filter;
 
-import dev.tidemark.event.chunk.Slice;
 import dev.tidemark.event.id.Problem;
-import java.util.List;
 
 /** A condition on an event's payload and headers. A filter never fails on an event. Immutable. */
 public final class Filter {
@@ -52,11 +50,6 @@ public final class Filter {
                 parameter,
                 parameter + " can't use header() on a collection, whose copies have the headers in their payload; "
                         + "write @.headers.type or @.headers['x-id']");
-    }
-
-    /** The runs of events that match. Nothing is copied. For many calls on one thread, a {@link Sieve} makes less garbage. */
-    public List<Slice> keep(List<Slice> events) {
-        return new Sieve(this).keep(events);
     }
 
     @Override

@@ -47,7 +47,16 @@ public final class FilterParser {
             @Nullable Operand operand,
             @Nullable PathTree path,
             @Nullable Value literal,
-            @Nullable Condition test) {}
+            @Nullable Condition test) {
+
+        static Term ofValue(int start, Condition.Operand value) {
+            return new Term(start, value, null, null, null);
+        }
+
+        static Term ofCondition(int start, Condition condition) {
+            return new Term(start, null, null, null, condition);
+        }
+    }
 
     FilterParser(String source) {
         this(source, false);
@@ -261,10 +270,10 @@ public final class FilterParser {
     private Term function(int start, String name) {
         Term call = switch (name) {
             case "header" -> header(start);
-            case "text" -> new Term(start, rawText(), null, null, null);
-            case "number" -> new Term(start, number(), null, null, null);
-            case "contains", "starts_with" -> new Term(start, null, null, null, search(name));
-            case "has_text", "has_text_any_case" -> new Term(start, null, null, null, hasText(name));
+            case "text" -> Term.ofValue(start, rawText());
+            case "number" -> Term.ofValue(start, number());
+            case "contains", "starts_with" -> Term.ofCondition(start, search(name));
+            case "has_text", "has_text_any_case" -> Term.ofCondition(start, hasText(name));
             default ->
                 throw text.wrong(
                         start,

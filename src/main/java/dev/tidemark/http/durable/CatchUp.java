@@ -92,8 +92,7 @@ final class CatchUp {
     }
 
     private Future<CatchUp> collect(Reads reads) {
-        ReadRequest request =
-                new ReadRequest(reader.after(), null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        ReadRequest request = ReadRequest.all(View.SEALED).startingAfter(reader.after());
         step(reads.scan(reader.stream.name(), request), this::next);
         return collected.future();
     }

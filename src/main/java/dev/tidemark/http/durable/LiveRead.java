@@ -89,7 +89,7 @@ abstract class LiveRead implements Subscriber {
         String after = Objects.requireNonNullElse(reader.after(), "earliest");
         subscription = request.reads.subscribe(
                 reader.stream.name(),
-                new SubscribeRequest(after, -1, View.SEALED, false, SubscribeRequest.Slow.ARCHIVE),
+                SubscribeRequest.startingAfter(after, View.SEALED, SubscribeRequest.Slow.ARCHIVE),
                 this);
     }
 

@@ -21,15 +21,15 @@ import java.util.List;
  *     now
  */
 record Tail(Offset offset, boolean closed) {
-    private static final ReadRequest NEWEST_TWO = new ReadRequest(null, null, null, null, 2, true, View.SEALED, true);
+    private static final ReadRequest NEWEST_TWO = ReadRequest.newest(2, View.SEALED);
 
     /** Reads the end. Fails with unavailable if that can't be known now. */
     static Future<Tail> of(LiveStream stream, Reads reads) {
         return reads.scan(stream.name(), NEWEST_TWO)
                 .compose(scan -> find(stream, scan, false))
                 .compose(last -> {
-                    ReadRequest rest = new ReadRequest(
-                            last.offset.cursor().toString(), null, null, null, 1, false, View.SEALED, true);
+                    ReadRequest rest = ReadRequest.oldest(1, View.SEALED)
+                            .startingAfter(last.offset.cursor().toString());
                     return reads.scan(stream.name(), rest).compose(last::pastGaps);
                 });
     }

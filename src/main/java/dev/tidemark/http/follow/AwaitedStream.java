@@ -35,7 +35,7 @@ final class AwaitedStream {
     }
 
     static SubscribeRequest fromFirst(SubscribeRequest request) {
-        return new SubscribeRequest("earliest", -1, request.view(), request.closeOnGap(), request.slow());
+        return request.resumedAfter("earliest");
     }
 
     private void pollLater() {

@@ -373,10 +373,6 @@ final class ConsumerSession implements ClientMessages.Receiver {
 
     // ---- the end
 
-    boolean isOver() {
-        return over;
-    }
-
     @Override
     public void broken() {
         VertxContexts.dispatch(context, this::finish);

@@ -305,10 +305,6 @@ final class ManyFollows implements ClientMessages.Receiver {
         return !isOver;
     }
 
-    boolean isOver() {
-        return isOver;
-    }
-
     /** Ends all subscriptions without sending a message. */
     void finish(Closed reason) {
         isOver = true;

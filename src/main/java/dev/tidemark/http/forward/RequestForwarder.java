@@ -55,11 +55,7 @@ public final class RequestForwarder {
             String ownUrl,
             boolean forNodes,
             @Nullable LinkedShards calls,
-            @Nullable ClusterAdmin admin) {
-        public Options(ShardMap shards, String secret, NodeTrust trust, long holdMs, String ownUrl, boolean forNodes) {
-            this(shards, secret, trust, holdMs, ownUrl, forNodes, null, null);
-        }
-    }
+            @Nullable ClusterAdmin admin) {}
 
     private final Options options;
     private final ShardMap shards;

@@ -117,11 +117,6 @@ public final class EventWriter {
         return EVENT_HEAD.length + chunk.jsonLength(i) - 1;
     }
 
-    /** Like {@link #frames}, with several events in a frame. */
-    public static ByteBuf batchFrames(List<Slice> events, ByteBufAllocator allocator) {
-        return batchFrames(null, events, allocator);
-    }
-
     /** @param stream is named in each frame; null for none */
     public static ByteBuf batchFrames(@Nullable StreamName stream, List<Slice> events, ByteBufAllocator allocator) {
         JsonOut head = batchHead(stream);

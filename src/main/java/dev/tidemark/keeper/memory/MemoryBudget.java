@@ -77,10 +77,6 @@ public final class MemoryBudget {
     /** See {@link #setRedisRoom}. */
     private volatile long provisionalBytesMax = Long.MAX_VALUE;
 
-    public MemoryBudget(long bytesMax) {
-        this(bytesMax, new MemoryPool());
-    }
-
     public MemoryBudget(long bytesMax, MemoryPool pool) {
         this.pool = pool;
         this.bytesMax = bytesMax;

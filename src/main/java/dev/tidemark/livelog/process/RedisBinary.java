@@ -31,18 +31,11 @@ public record RedisBinary(Path executable, String version) {
     private static final String SHIPPED_VERSION = "7.0.15";
 
     /**
-     * Finds a Redis server.
+     * Finds a Redis server on a PATH, or else puts the shipped one into the directory.
      *
-     * @param path the PATH to search; empty for none
-     * @param directory directory for the shipped one, if that is needed
-     * @throws IOException saying what is missing and what would help
+     * @param valkeyFirst true to prefer Valkey, because it wrote the data
      */
-    public static RedisBinary find(String path, Path directory) throws IOException {
-        return find(path, directory, false);
-    }
-
-    /** @param valkeyFirst true to prefer Valkey, because it wrote the data */
-    static RedisBinary find(String path, Path directory, boolean valkeyFirst) throws IOException {
+    public static RedisBinary find(String path, Path directory, boolean valkeyFirst) throws IOException {
         for (String name : valkeyFirst ? List.of(VALKEY, REDIS) : List.of(REDIS, VALKEY)) {
             for (String folder : path.split(Pattern.quote(File.pathSeparator), -1)) {
                 Path candidate = folder.isEmpty() ? null : Path.of(folder, name);

@@ -257,7 +257,15 @@ public record RedisAddress(
         try {
             return isUnix()
                     ? new URI("unix", "", path, named ? "db=" + database : null, null).toString()
-                    : new URI(scheme, null, host, port, named ? "/" + database : null, null, null).toString();
+                    : new URI(
+                                    scheme,
+                                    /* userInfo= */ null,
+                                    host,
+                                    port,
+                                    named ? "/" + database : null,
+                                    /* query= */ null,
+                                    /* fragment= */ null)
+                            .toString();
         } catch (URISyntaxException e) {
             throw new IllegalStateException("was checked before", e);
         }

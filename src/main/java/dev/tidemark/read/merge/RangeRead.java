@@ -124,14 +124,13 @@ public final class RangeRead implements Reads.Scan {
         boolean earliest = range.after().equals(Position.ZERO);
         // The kind TIME is used for any start that isn't checked as a cursor, although this one is no time.
         ReadRange.Start start = earliest ? ReadRange.Start.EARLIEST : ReadRange.Start.TIME;
-        ReadRequest request =
-                new ReadRequest(null, null, null, null, range.limit(), range.descending(), View.SEALED, true);
+        ReadRequest request = ReadRequest.inOrder(range.descending(), range.limit(), View.SEALED);
         return start(source, request, new ReadRange(ReaderPosition.at(range.after()), range.through(), start));
     }
 
     /** Starts a read of the archived events after a position, without opening the stream. */
     public static Reads.Scan ofArchive(StreamSource source, Position after) {
-        ReadRequest request = new ReadRequest(null, null, null, null, Long.MAX_VALUE, false, View.SEALED, true);
+        ReadRequest request = ReadRequest.all(View.SEALED);
         return of(
                 source,
                 source.snapshot(),

@@ -8,10 +8,6 @@ package dev.tidemark.resp.command;
  * @param ignoresXdel true for {@code resp.xdel: ignore}
  */
 public record CommandOptions(int entriesMax, OnGap onGap, OnExpire onExpire, boolean skipsBlanks, boolean ignoresXdel) {
-    /** Creates options with the defaults for erased events and {@code XDEL}. */
-    public CommandOptions(int entriesMax, OnGap onGap, OnExpire onExpire) {
-        this(entriesMax, onGap, onExpire, false, false);
-    }
 
     /** The values of {@code resp.on_gap}. */
     public enum OnGap {

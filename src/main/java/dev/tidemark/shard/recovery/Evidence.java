@@ -27,18 +27,6 @@ public record Evidence(
         Copies copies,
         long nowMs) {
 
-    /** The evidence without a comparison of {@link ProgressMarks}. */
-    public Evidence(
-            Reserved reserved,
-            Acknowledged acknowledged,
-            Position archived,
-            Redis redis,
-            boolean hadStreams,
-            Claims claims,
-            long nowMs) {
-        this(reserved, acknowledged, archived, redis, hadStreams, claims, Copies.NONE, nowMs);
-    }
-
     /**
      * The stored id reservation.
      *

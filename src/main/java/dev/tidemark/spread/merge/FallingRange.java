@@ -129,7 +129,7 @@ final class FallingRange implements Reads.Scan {
                                 : null)
                 .compose(pages -> acceptPages(pages)
                         ? merged(eventsMax, bytesMax)
-                        : Future.succeededFuture(new ReadPage(List.of(), List.of(), cursor(), true, false, false)));
+                        : Future.succeededFuture(ReadPage.unreachable(cursor())));
     }
 
     /** Stores each page in its member's part. False if a member can't return its page now. */

@@ -54,11 +54,6 @@ final class RisingMerge {
         return readerPosition.cursor();
     }
 
-    /** The position up to which everything has been delivered, in an order that is final. */
-    Position position() {
-        return readerPosition.position();
-    }
-
     /**
      * Removes and returns the events or gaps that can be delivered now.
      *

@@ -186,7 +186,7 @@ public final class SpreadRange implements Reads.Scan {
     }
 
     private ReadPage incompleteEnd() {
-        return new ReadPage(List.of(), List.of(), merge.cursor(), true, false, false);
+        return ReadPage.unreachable(merge.cursor());
     }
 
     /** Stores each page in its member's buffer. False if a member can't return anything now. */

@@ -63,7 +63,7 @@ public record SpreadStart(SpreadStream stream, SubscribeRequest request) {
     private Future<ShardReads.Start> atCursor(MemberStates states, String after) {
         Cursor cursor;
         try {
-            ReadRequest from = new ReadRequest(after, null, null, null, 0, false, request.view(), true);
+            ReadRequest from = ReadRequest.oldest(0, request.view()).startingAfter(after);
             cursor = stream.parsed(states, () -> from.bounds(stream.spread.generation()))
                     .after();
         } catch (Problem wrong) {

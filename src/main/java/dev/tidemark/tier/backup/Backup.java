@@ -108,17 +108,12 @@ public final class Backup {
         this.store = store;
     }
 
-    /** Opens a backup by listing its objects. An empty store is a new backup. */
-    public static Backup open(ObjectStore store) throws IOException {
-        return open(store, hole -> {});
-    }
-
     /**
      * Opens a backup, and reports holes as they are found.
      *
      * @param onHole gets each of the {@link #holes} before its segment is stored, because no later run can find it
      */
-    static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
+    public static Backup open(ObjectStore store, Consumer<String> onHole) throws IOException {
         return open(store, onHole, new TreeSet<>(), new TreeSet<>());
     }
 
@@ -368,7 +363,14 @@ public final class Backup {
         record(
                 stream,
                 RecordText.file(new StreamRecord(
-                        head.id(), head.settings(), head.createdMs(), false, null, head.revision(), null, null)));
+                        head.id(),
+                        head.settings(),
+                        head.createdMs(),
+                        /* deleted= */ false,
+                        /* adoption= */ null,
+                        head.revision(),
+                        /* keyEnds= */ null,
+                        /* membership= */ null)));
     }
 
     /**
@@ -416,6 +418,11 @@ public final class Backup {
         return known(StreamObjects.of(stream)).through();
     }
 
+    /** An action on a backup. */
+    public interface Step {
+        void run() throws IOException;
+    }
+
     /**
      * Stores a segment that follows {@link #through}, after every byte of it was checked.
      *
@@ -423,16 +430,6 @@ public final class Backup {
      * @return number of bytes; 0 if the server had nothing more
      * @throws IOException if the segment is damaged or was cut short, or has another history; then nothing is stored
      */
-    public long add(StreamId stream, InputStream segment) throws IOException {
-        return add(stream, segment, () -> {});
-    }
-
-    /** An action on a backup. */
-    public interface Step {
-        void run() throws IOException;
-    }
-
-    /** Like {@link #add(StreamId, InputStream)}, and runs a step after the checks and before the segment is stored. */
     public long add(StreamId stream, InputStream segment, Step beforeStoring) throws IOException {
         try (ReceivedSegment received = new ReceivedSegment()) {
             received.receive(segment);

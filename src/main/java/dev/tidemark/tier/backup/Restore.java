@@ -182,12 +182,7 @@ public final class Restore {
      * @param findings messages about the stream's objects that are missing, and about a damaged record
      */
     public record BackedUpStream(
-            StreamRecord record, SegmentChain segments, Position needed, Position end, List<String> findings) {
-        /** The position up to which segments are left out on purpose. */
-        public Position pruned() {
-            return segments.skipped();
-        }
-    }
+            StreamRecord record, SegmentChain segments, Position needed, Position end, List<String> findings) {}
 
     /**
      * @param report gets each stream once it is complete

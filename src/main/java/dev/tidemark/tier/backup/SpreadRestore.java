@@ -117,7 +117,14 @@ final class SpreadRestore {
         }
         settings.put(Setting.STRIPES, (long) members.size());
         StreamRecord record = new StreamRecord(
-                        whole.id(), settings, whole.createdMs(), false, null, whole.revision(), null, null)
+                        whole.id(),
+                        settings,
+                        whole.createdMs(),
+                        /* deleted= */ false,
+                        /* adoption= */ null,
+                        whole.revision(),
+                        /* keyEnds= */ null,
+                        /* membership= */ null)
                 .withEventsFormat(whole.storedFormat() >= StoredFormat.COLLECTIONS ? whole.storedFormat() : 0)
                 .withEventsFormat(eventsFormat)
                 .with(erasure);

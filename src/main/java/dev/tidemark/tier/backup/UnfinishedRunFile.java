@@ -53,11 +53,6 @@ public final class UnfinishedRunFile {
         }
     }
 
-    /** A warning if the last run was interrupted or incomplete. */
-    public static Optional<String> warning(ObjectStore backup) throws IOException {
-        return read(backup).map(Unfinished::warning);
-    }
-
     /** Reads the file; empty if the last run was complete. */
     public static Optional<Unfinished> read(ObjectStore backup) throws IOException {
         List<ObjectStore.Stored> listed = backup.list(FILE);

@@ -156,15 +156,6 @@ public final class Tier {
     }
 
     /**
-     * A stream's archive with its older events from the tier.
-     *
-     * @param stripes number of the stream's stripes
-     */
-    public ArchiveReader over(ArchiveReader local, StreamId stream, int stripes) {
-        return over(local, stream, stripes, () -> safe(stream));
-    }
-
-    /**
      * A stream's archive with its older events from the tier, for a stream that may be young.
      *
      * @param copied returns the position up to which the tier has the stream, maybe in the shared queue

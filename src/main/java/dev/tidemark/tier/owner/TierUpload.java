@@ -159,21 +159,7 @@ public final class TierUpload {
             Position awaited,
             Position prunable,
             Position erased,
-            Spare spare) {
-        public Source(
-                StreamId id,
-                StreamSettings settings,
-                Supplier<? extends ArchiveReader> archive,
-                long revision,
-                Position cut) {
-            this(id, settings, archive, revision, cut, Position.ZERO, Position.MAX, Position.ZERO, Spare.NONE);
-        }
-
-        /** A stream without a cut, whose segments are removed only by its own settings. */
-        public Source(StreamId id, StreamSettings settings, Supplier<? extends ArchiveReader> archive, long revision) {
-            this(id, settings, archive, revision, Position.ZERO);
-        }
-    }
+            Spare spare) {}
 
     /** A second local copy of some events, which is dropped after their upload. */
     public interface Spare {

@@ -473,12 +473,6 @@ final class TieredArchive implements ArchiveReader {
     }
 
     @Override
-    public @Nullable Supplier<byte[]> copiedSegment(Position after) {
-        SegmentChain.Part part = segmentAfter(after);
-        return part == null ? null : cache.pieces(part.object());
-    }
-
-    @Override
     public @Nullable Supplier<byte[]> copiedPlainSegment(Position after) {
         SegmentChain.Part part = segmentAfter(after);
         return part == null ? null : new PlainSegment(cache, part.object());

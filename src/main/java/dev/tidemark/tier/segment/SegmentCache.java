@@ -6,8 +6,6 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +20,6 @@ public final class SegmentCache {
     private static final int GROUP = 8;
 
     private static final int SEGMENTS_MAX = 500;
-    private static final int PIECE_BYTES = 1 << 20;
 
     private final ObjectStore store;
     private final long bytesMax;
@@ -54,22 +51,6 @@ public final class SegmentCache {
             }
         }
         return segment;
-    }
-
-    /**
-     * Returns a whole segment as it is stored. Each call of the result returns the next bytes, and an empty array at
-     * the end.
-     */
-    public Supplier<byte[]> pieces(ObjectStore.Stored object) {
-        AtomicLong at = new AtomicLong();
-        return () -> {
-            int length = (int) Math.min(PIECE_BYTES, object.bytes() - at.get());
-            try {
-                return length == 0 ? new byte[0] : store.get(object.name(), at.getAndAdd(length), length);
-            } catch (IOException e) {
-                throw SegmentBlocks.unreachable(e);
-            }
-        };
     }
 
     private synchronized @Nullable Segment known(String name) {

@@ -169,12 +169,12 @@ class DataDirectoryIT {
             ReservationFile file = data.reservation();
             assertNull(file.read());
             ReservationFile.Reservation first = ReservationFile.Reservation.running(123, null);
-            file.write(first);
+            file.write(first, before -> ReservationFile.Progress.NONE);
             assertEquals(first, file.read());
             StreamId stream = new StreamId(new StreamName("a/ü \"b"), new Generation(77));
             ReservationFile.Reservation second =
                     new ReservationFile.Reservation(456, true, "abc", 455, 0, 0, Map.of(stream, new Position(455, 7)));
-            file.write(second);
+            file.write(second, before -> ReservationFile.Progress.NONE);
             assertEquals(second, data.reservation().read());
             for (String text :
                     List.of("", "{}", "[1]", "{\"format\":2,\"high_ms\":1}", "{\"format\":1,\"high_ms\":\"x\"}")) {

@@ -114,7 +114,12 @@ class YoungClusterIT {
         ObjectStore tier = new DirectoryStore(dir.resolve("tier"));
         String refusal = assertThrows(
                         IOException.class,
-                        () -> OfflineRestore.run(tier, dir.resolve("restored"), stream -> {}, progress -> {}))
+                        () -> OfflineRestore.run(
+                                tier,
+                                dir.resolve("restored"),
+                                new OfflineRestore.Options(false, false, false),
+                                stream -> {},
+                                progress -> {}))
                 .getMessage();
         assertTrue(refusal.contains("/shard-0"), refusal);
     }

@@ -178,9 +178,9 @@ class FilterTest {
         Chunk chunk = builder.view();
         List<Slice> all = List.of(chunk.slice());
         Filter ones = Filter.parse("@ == 1");
-        assertEquals(List.of(new Slice(chunk, 1, 3), new Slice(chunk, 4, 5)), ones.keep(all));
+        assertEquals(List.of(new Slice(chunk, 1, 3), new Slice(chunk, 4, 5)), new Sieve(ones).keep(all));
         assertEquals(List.of(new Slice(chunk, 1, 3), new Slice(chunk, 4, 6)), new Sieve(ones).thin(all, false));
         assertEquals(List.of(new Slice(chunk, 0, 3), new Slice(chunk, 4, 5)), new Sieve(ones).thin(all, true));
-        assertSame(all, Filter.parse("@").keep(all));
+        assertSame(all, new Sieve(Filter.parse("@")).keep(all));
     }
 }

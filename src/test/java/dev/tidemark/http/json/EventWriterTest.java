@@ -113,7 +113,7 @@ class EventWriterTest {
     @Test
     void batchesAreClosedWhenLargeEnough() {
         FakeStream many = new FakeStream("many", 9).withNumbers(2_000, 100).with("\"" + "z".repeat(90_000) + "\"", "1");
-        ByteBuf frames = EventWriter.batchFrames(many.last(2_002), UnpooledByteBufAllocator.DEFAULT);
+        ByteBuf frames = EventWriter.batchFrames(null, many.last(2_002), UnpooledByteBufAllocator.DEFAULT);
         int events = 0;
         while (frames.isReadable()) {
             byte[] payload = frame(frames);

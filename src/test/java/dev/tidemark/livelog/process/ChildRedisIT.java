@@ -177,7 +177,7 @@ final class ChildRedisIT {
                         .filter(line -> !line.startsWith("user "))
                         .toList());
         Process left = new ProcessBuilder(
-                        RedisBinary.find("", directory.resolve("bin"))
+                        RedisBinary.find("", directory.resolve("bin"), false)
                                 .executable()
                                 .toString(),
                         "redis.conf")
@@ -488,15 +488,16 @@ final class ChildRedisIT {
         Path fake = bin.resolve("redis-server");
         Files.writeString(fake, "#!/bin/sh\necho 'Redis server v=5.0.3 sha=0'\n");
         assertTrue(fake.toFile().setExecutable(true));
-        RedisBinary shipped = RedisBinary.find(bin.toString(), data.resolve("bin"));
+        RedisBinary shipped = RedisBinary.find(bin.toString(), data.resolve("bin"), false);
         assertTrue(shipped.executable().startsWith(data.resolve("bin").toAbsolutePath()));
         Files.writeString(fake, "#!/bin/sh\necho 'Redis server v=7.2.1 sha=0'\n");
         assertEquals(
                 new RedisBinary(fake.toAbsolutePath(), "7.2.1"),
-                RedisBinary.find("/nowhere:" + bin + "::", data.resolve("bin")));
+                RedisBinary.find("/nowhere:" + bin + "::", data.resolve("bin"), false));
         Files.move(fake, bin.resolve("valkey-server"));
         assertEquals(
-                "7.2.1", RedisBinary.find(bin.toString(), data.resolve("bin")).version());
+                "7.2.1",
+                RedisBinary.find(bin.toString(), data.resolve("bin"), false).version());
     }
 
     @Test

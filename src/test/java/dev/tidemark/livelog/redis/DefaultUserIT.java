@@ -59,7 +59,7 @@ final class DefaultUserIT {
     }
 
     private RedisBinary bundled() throws IOException {
-        return RedisBinary.find("", dir.resolve("bin"));
+        return RedisBinary.find("", dir.resolve("bin"), false);
     }
 
     @Test

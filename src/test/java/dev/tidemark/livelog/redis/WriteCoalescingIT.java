@@ -11,6 +11,7 @@ import dev.tidemark.event.id.Position;
 import dev.tidemark.event.id.StreamId;
 import dev.tidemark.event.id.StreamName;
 import dev.tidemark.event.id.StripeId;
+import dev.tidemark.livelog.NewEntries;
 import dev.tidemark.livelog.RealLiveLog;
 import dev.tidemark.livelog.RedisProcess;
 import dev.tidemark.livelog.StripeAppender;
@@ -48,7 +49,7 @@ final class WriteCoalescingIT {
             Redis client = Redis.createClient(real.vertx(), "redis://127.0.0.1:" + redis.port());
             long before = readsOf(client);
             await(real.onLoop(() -> Future.all(LongStream.rangeClosed(1, APPENDS)
-                    .mapToObj(i -> appender.append(stripe, events(i, i)))
+                    .mapToObj(i -> appender.append(stripe, NewEntries.plain(events(i, i))))
                     .toList())));
             long reads = readsOf(client) - before;
             assertTrue(reads < APPENDS / 10, APPENDS + " commands took " + reads + " reads");

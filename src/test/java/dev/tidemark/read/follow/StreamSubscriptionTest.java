@@ -15,6 +15,7 @@ import dev.tidemark.read.SubscribeRequest.Slow;
 import dev.tidemark.read.Subscription;
 import dev.tidemark.read.View;
 import dev.tidemark.read.World;
+import dev.tidemark.runtime.ClientMemory;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,7 @@ class StreamSubscriptionTest {
     private static final ReadLimits PACE = new ReadLimits(100, 100_000, 10, 10_000, 50, 3, 1_000);
 
     private final World world = new World();
-    private final StreamReads reads = new StreamReads(world.ports(), PACE);
+    private final StreamReads reads = new StreamReads(world.ports(), PACE, ClientMemory.unlimited());
     private final Recorder recorder = new Recorder();
 
     @CanIgnoreReturnValue

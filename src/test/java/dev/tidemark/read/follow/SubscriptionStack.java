@@ -78,7 +78,7 @@ final class SubscriptionStack {
     SubscriptionStack(World world, Engine engine, Wrappers wrappers) {
         this.world = world;
         this.wrappers = wrappers;
-        shard = new StreamReads(withKeepers(world.ports()), PACE);
+        shard = new StreamReads(withKeepers(world.ports()), PACE, ClientMemory.unlimited());
         SimulatedNode node =
                 new SimulatedNode(world, shard, new Random(1), new Relays.Options(RING_BYTES, 4 << 20, 1, 8, PACE));
         relays = node.relays;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.tidemark.archive.data.AcknowledgedFile;
 import dev.tidemark.archive.data.DataDirectory;
+import dev.tidemark.archive.data.ReservationFile;
 import dev.tidemark.archive.data.ReservationFile.Reservation;
 import dev.tidemark.event.id.Generation;
 import dev.tidemark.event.id.Position;
@@ -42,7 +43,7 @@ class RecoveredStateIT {
     void leave() {
         try (DataDirectory data = DataDirectory.open(root);
                 AcknowledgedFile acknowledged = data.acknowledged(DataDirectory.boot())) {
-            data.reservation().write(RUNNING);
+            data.reservation().write(RUNNING, before -> ReservationFile.Progress.NONE);
             acknowledged.slot(STRIPE).acknowledged(ACKNOWLEDGED, 10);
         }
     }
@@ -65,12 +66,13 @@ class RecoveredStateIT {
                 Evidence.Redis.of(redis),
                 false,
                 Evidence.Claims.NONE,
+                Evidence.Copies.NONE,
                 NOW_MS));
     }
 
     private void write(Reservation reservation) {
         try (DataDirectory data = DataDirectory.open(root)) {
-            data.reservation().write(reservation);
+            data.reservation().write(reservation, before -> ReservationFile.Progress.NONE);
         }
     }
 

@@ -133,6 +133,7 @@ class RecoveredStateTest {
                 REDIS.get(redis),
                 !tier.equals("none"),
                 TIERS.get(tier),
+                Evidence.Copies.NONE,
                 NOW_MS));
         assertEquals(
                 List.of(TIMES.get(start), TIMES.get(lostBelow), clean, lastIsKnown),

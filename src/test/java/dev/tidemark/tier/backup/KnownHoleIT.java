@@ -32,11 +32,11 @@ class KnownHoleIT {
         archive = files.open(dir);
         Backup backup = begin();
         ArchiveContract.fold(archive, Sample.run(0, 1, 10));
-        assertTrue(backup.add(archive.id(), sent(archive, Position.ZERO)) > 0);
+        assertTrue(backup.add(archive.id(), sent(archive, Position.ZERO), () -> {}) > 0);
         ArchiveContract.fold(archive, Sample.run(10, 11, 20));
         from20To29 = from(20);
         ArchiveContract.fold(archive, Sample.run(30, 31, 10));
-        assertTrue(backup.add(archive.id(), from(20)) > 0);
+        assertTrue(backup.add(archive.id(), from(20), () -> {}) > 0);
         backup.storeList();
         assertEquals(1, backup.holes().size());
     }
@@ -51,7 +51,7 @@ class KnownHoleIT {
     }
 
     private Backup begin() throws IOException {
-        Backup backup = Backup.open(store);
+        Backup backup = Backup.open(store, hole -> {});
         backup.beginList();
         backup.check(archive.id());
         backup.record(archive.id(), RecordText.file(archive.record()));

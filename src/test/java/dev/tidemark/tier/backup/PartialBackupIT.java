@@ -103,7 +103,7 @@ class PartialBackupIT {
                             server.api().get("/v1/streams/s/record").text())
                     .id();
             var responses = List.of(Arrays.copyOf(whole, 100), whole).iterator();
-            long stored = Backup.open(new DirectoryStore(scene.backup()))
+            long stored = Backup.open(new DirectoryStore(scene.backup()), hole -> {})
                     .repair(stream, after -> new ByteArrayInputStream(responses.next()), () -> {});
             assertEquals(whole.length, stored);
             verify(scene.backup()).succeeded();

@@ -75,7 +75,7 @@ class RestoreIT {
     }
 
     private long backUp(StreamArchive archive, String record) throws IOException {
-        Backup backup = Backup.open(store());
+        Backup backup = Backup.open(store(), hole -> {});
         backup.record(archive.id(), record);
         SegmentPacker packer = new SegmentPacker(archive.copy(backup.through(archive.id())));
         ByteArrayOutputStream segment = new ByteArrayOutputStream();
@@ -84,9 +84,9 @@ class RestoreIT {
         }
         byte[] cut = Arrays.copyOf(segment.toByteArray(), Math.max(0, segment.size() - 1));
         if (cut.length > 0) {
-            assertThrows(IOException.class, () -> backup.add(archive.id(), new ByteArrayInputStream(cut)));
+            assertThrows(IOException.class, () -> backup.add(archive.id(), new ByteArrayInputStream(cut), () -> {}));
         }
-        long bytes = backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()));
+        long bytes = backup.add(archive.id(), new ByteArrayInputStream(segment.toByteArray()), () -> {});
         holes.addAll(backup.holes());
         return bytes;
     }
@@ -291,7 +291,7 @@ class RestoreIT {
             assertEquals(archive.removed(), opened.removed());
         }
 
-        Backup backup = Backup.open(store());
+        Backup backup = Backup.open(store(), hole -> {});
         assertThrows(IOException.class, () -> backup.markMissingAsDeleted(Set.of()));
         backup.markMissingAsDeleted(Set.of(archive.id()));
     }

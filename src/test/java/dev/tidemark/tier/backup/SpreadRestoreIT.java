@@ -110,13 +110,13 @@ class SpreadRestoreIT {
         for (byte[] piece = packer.next(); piece.length > 0; piece = packer.next()) {
             segment.writeBytes(piece);
         }
-        long unused = part.add(ID, new ByteArrayInputStream(segment.toByteArray()));
+        long unused = part.add(ID, new ByteArrayInputStream(segment.toByteArray()), () -> {});
         return part.through(ID);
     }
 
     /** @param losses those at the end of member 1 */
     private void backUp(Position cut, Gap... losses) throws IOException {
-        Backup backup = Backup.open(store());
+        Backup backup = Backup.open(store(), hole -> {});
         backup.markMissingAsDeleted(Set.of(ID));
         backup.spreadRecord(ID, member(0).copy(Position.ZERO).record());
         List<BackupCut.Member> copied = new ArrayList<>();
@@ -255,7 +255,7 @@ class SpreadRestoreIT {
         backUp(cut);
         fold(0, new Random(2), 80);
         fold(1, new Random(3), 70);
-        var unused = copy(0, Backup.open(store()).member(0));
+        var unused = copy(0, Backup.open(store(), hole -> {}).member(0));
         ArchiveContract.assertSame(
                 between(Position.ZERO, cut), ArchiveContract.readAll(restore()).events());
         assertEquals(List.of(), check().damage());
@@ -312,7 +312,7 @@ class SpreadRestoreIT {
     @Test
     void oneMemberIsNotRestoredAsTheStream() throws IOException {
         fillAll();
-        var unused = copy(0, Backup.open(store()));
+        var unused = copy(0, Backup.open(store(), hole -> {}));
         assertEquals(0, check().member());
         IOException refused = assertThrows(IOException.class, this::restore);
         assertTrue(String.valueOf(refused.getMessage()).contains("only member 0 of its 3"), refused::toString);

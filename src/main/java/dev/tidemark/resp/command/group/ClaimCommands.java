@@ -166,9 +166,9 @@ public final class ClaimCommands {
                                     bytesMax,
                                     idleMsMin,
                                     !justIds,
-                                    null,
-                                    null,
-                                    null,
+                                    /* deliveries= */ null,
+                                    /* givenMs= */ null,
+                                    /* position= */ null,
                                     entries.skipsBlanks()))
                     .map(entries::shown);
         });

@@ -158,10 +158,10 @@ final class GroupKey {
                 reader.max,
                 bytesMax,
                 0,
-                true,
-                null,
-                null,
-                null,
+                /* counts= */ true,
+                /* deliveries= */ null,
+                /* givenMs= */ null,
+                /* position= */ null,
                 reader.entries.skipsBlanks());
         return group.call(named -> groups.claim(named, own))
                 .map(reader.entries::shown)

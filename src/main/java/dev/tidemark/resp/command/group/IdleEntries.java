@@ -71,10 +71,10 @@ final class IdleEntries {
                     0,
                     bytesMax,
                     reader.claimMs(),
-                    true,
-                    null,
-                    null,
-                    null,
+                    /* counts= */ true,
+                    /* deliveries= */ null,
+                    /* givenMs= */ null,
+                    /* position= */ null,
                     reader.entries().skipsBlanks());
             return ids.isEmpty()
                     ? Future.succeededFuture(List.of())
