@@ -12,6 +12,7 @@ import dev.tidemark.runtime.Clock;
 import dev.tidemark.runtime.VertxContexts;
 import dev.tidemark.runtime.Workers;
 import dev.tidemark.shard.Machine;
+import dev.tidemark.shard.state.CopyState.Flag;
 import dev.tidemark.tier.ObjectStore;
 import dev.tidemark.tier.ReservationCopy;
 import dev.tidemark.tier.Term;
@@ -97,13 +98,8 @@ final class ReservationCopies implements Replicas.Witness {
      */
     private final boolean isRedisCluster;
 
-    /** True once {@link #begin} has turned the copies on. */
-    private volatile boolean hasBegun;
-
-    /**
-     * True from {@link #beginWhileServing} until the first copy is stored. Appends don't wait for the tier meanwhile.
-     */
-    private volatile boolean isFirstCopyDue;
+    /** Changed under this object's lock. */
+    private volatile CopyState state = CopyState.START;
 
     /** Time by which this machine's clock was last found ahead of Redis's. */
     private volatile long clockLeadMs;
@@ -114,22 +110,8 @@ final class ReservationCopies implements Replicas.Witness {
     /** The removal of earlier copies. */
     private volatile Future<?> removal = Future.succeededFuture();
 
-    /** True if the last copy that was needed has failed, or is late. */
-    private volatile boolean waits;
-
     /** Null while the shard starts; see {@link #serve}. */
     private volatile @Nullable Serving serving;
-
-    /** True if the last reservation says that only this Redis has the events. */
-    private volatile boolean isUnreplicated;
-
-    /**
-     * True if the tier has a copy of the last reservation, and that reservation is unreplicated. Only then may appends
-     * be acknowledged while replicas are missing. If a replica is promoted, the next owner suspects a loss in either
-     * case: the replica lacks the copy's number, or it has the reservation, which names the old run. While the replicas
-     * are unsteady, a later unreplicated reservation that they all have keeps this true.
-     */
-    private volatile boolean isRecorded;
 
     // Guarded by this.
     /** Number of the newest reservation that was sent to Redis. */
@@ -153,15 +135,6 @@ final class ReservationCopies implements Replicas.Witness {
     /** Time of the last change of that run. */
     private long movedNs;
 
-    /**
-     * True if the shard may use a run that it has left. That is safe after a clean stop, because no earlier owner
-     * serves. The first copy of a reservation ends the permission.
-     */
-    private boolean mayReturn;
-
-    /** True after {@link #last}. */
-    private boolean hasEnded;
-
     /** Number of Redis's replicas, as stored in the last reservation. The next owner expects as many. */
     private int replicasWritten;
 
@@ -170,17 +143,6 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** The replicas that the last reservation lists; see {@link LastReservation.Additions}. */
     private List<String> replicatedOn = List.of();
-
-    /**
-     * True if the owner has moved to a new run while its reservation was unreplicated. The new run may then lack
-     * events, and each stripe finds that out only when it reconnects. Reservations carry this flag meanwhile, so that
-     * the next owner suspects a loss if this one dies. The first reservation that finds all stripes reconnected clears
-     * the flag.
-     */
-    private boolean isUnchecked;
-
-    /** True until the tier has the copy of a reservation that was written to {@link #run}. */
-    private boolean isNewRun = true;
 
     /**
      * The parts of the running shard.
@@ -222,7 +184,7 @@ final class ReservationCopies implements Replicas.Witness {
         number = found.additions().number();
         confirmedNumber = number;
         run = found.run();
-        isNewRun = !found.additions().isCopied();
+        set(Flag.NEW_RUN, !found.additions().isCopied());
         noteTime(found.redisMs());
     }
 
@@ -238,11 +200,11 @@ final class ReservationCopies implements Replicas.Witness {
         synchronized (this) {
             number = Math.max(number, copy.number());
             confirmedNumber = Math.max(confirmedNumber, copy.number());
-            mayReturn = isAfterStop;
+            set(Flag.MAY_RETURN, isAfterStop);
             // The tier must learn of this run if it has no copy yet, or if an owner may still serve on another run.
-            isNewRun |= !copy.exists() || found.mayHaveRival(copy);
+            set(Flag.NEW_RUN, state.is(Flag.NEW_RUN) || !copy.exists() || found.mayHaveRival(copy));
         }
-        return hasBegun && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
+        return hasBegun() && (!copy.exists() || found.mayHaveRival(copy)) ? announce(ours) : Future.succeededFuture();
     }
 
     /**
@@ -250,7 +212,7 @@ final class ReservationCopies implements Replicas.Witness {
      * the copies' stored format.
      */
     void begin() {
-        hasBegun = true;
+        set(Flag.BEGUN, true);
         liveLog.replicas().reportTo(this);
     }
 
@@ -259,12 +221,16 @@ final class ReservationCopies implements Replicas.Witness {
      * stored.
      */
     void beginWhileServing() {
-        isFirstCopyDue = true;
+        set(Flag.FIRST_COPY_DUE, true);
         begin();
     }
 
     boolean hasBegun() {
-        return hasBegun;
+        return state.is(Flag.BEGUN);
+    }
+
+    private synchronized void set(Flag flag, boolean isSet) {
+        state = state.with(flag, isSet);
     }
 
     /** Called when the shard begins to serve. From now on, {@link #allowsAppends} and {@link #counted} take effect. */
@@ -285,11 +251,10 @@ final class ReservationCopies implements Replicas.Witness {
                 liveLog.replicas().forget();
             }
             run = next;
-            isUnchecked |= isUnreplicated
-                    || (!replicatedOn.isEmpty() && replicatedOn.stream().noneMatch(next::contains));
-            isNewRun = true;
+            state = state.afterMove(
+                    !replicatedOn.isEmpty() && replicatedOn.stream().noneMatch(next::contains));
         }
-        Future<Void> moved = hasBegun ? announce(Objects.requireNonNull(term.get())) : Future.succeededFuture();
+        Future<Void> moved = hasBegun() ? announce(Objects.requireNonNull(term.get())) : Future.succeededFuture();
         return moved.onSuccess(stored -> noteMove());
     }
 
@@ -325,7 +290,7 @@ final class ReservationCopies implements Replicas.Witness {
      * looks like a loss.
      */
     synchronized String last(String text) {
-        hasEnded = true;
+        set(Flag.ENDED, true);
         return numbered(text);
     }
 
@@ -333,7 +298,7 @@ final class ReservationCopies implements Replicas.Witness {
     synchronized String numbered(String text) {
         Term ours = term.get();
         number = Math.max(number, ours == null ? 0 : ours.number() * NUMBERS_PER_CLAIM) + 1;
-        isUnchecked &= isCutOff();
+        set(Flag.UNCHECKED, state.is(Flag.UNCHECKED) && isCutOff());
         Replicas replicas = liveLog.replicas();
         replicasWritten = replicas.seen();
         ranksWritten = LastReservation.isReplicated(text) ? ReplicaRanks.NONE : replicas.ranks();
@@ -344,7 +309,8 @@ final class ReservationCopies implements Replicas.Witness {
         replicatedOn = replicas.haveAllButSpares()
                 ? ranksWritten.promotable().stream().sorted().toList()
                 : List.of();
-        return new LastReservation.Additions(number, hasBegun, isUnchecked, replicasWritten, run, replicatedOn)
+        return new LastReservation.Additions(
+                        number, hasBegun(), state.is(Flag.UNCHECKED), replicasWritten, run, replicatedOn)
                 .addTo(text);
     }
 
@@ -362,8 +328,9 @@ final class ReservationCopies implements Replicas.Witness {
         String numbered;
         long written;
         synchronized (this) {
-            if (hasEnded || awaitsFences()) {
-                return Future.failedFuture(hasEnded ? "the shard has left" : "the streams reconnect to Redis");
+            if (state.is(Flag.ENDED) || awaitsFences()) {
+                return Future.failedFuture(
+                        state.is(Flag.ENDED) ? "the shard has left" : "the streams reconnect to Redis");
             }
             numbered = numbered(text);
             written = number;
@@ -373,13 +340,13 @@ final class ReservationCopies implements Replicas.Witness {
         // This reservation tells the next owner that the replicas have all events. So stop allowing appends without
         // replicas before it is sent.
         if (isReplicated) {
-            isRecorded = false;
+            set(Flag.RECORDED, false);
         }
         Future<Long> redisMs = liveLog.timeMs().onSuccess(this::noteTime);
         return liveLog.reserveAndCount(numbered, mayCreate)
                 .compose(onAllReplicas -> {
                     onWritten.run();
-                    isUnreplicated = !isReplicated;
+                    set(Flag.UNREPLICATED, !isReplicated);
                     // The tier needs a copy if a replica lacks the reservation, or if the limit is so far ahead that
                     // Redis's clock doesn't bound it.
                     return redisMs.compose(nowMs -> copyIf(
@@ -389,12 +356,11 @@ final class ReservationCopies implements Replicas.Witness {
                             reservation.highMs()));
                 })
                 .onSuccess(isCopied -> {
-                    isRecorded = !isReplicated
-                            && (isCopied || (isRecorded && liveLog.replicas().areUnsteady()));
-                    if (isCopied) {
-                        isFirstCopyDue = false;
+                    boolean areUnsteady = liveLog.replicas().areUnsteady();
+                    synchronized (this) {
+                        state = state.afterWrite(isReplicated, isCopied, areUnsteady);
                     }
-                    if (!isFirstCopyDue) {
+                    if (!state.is(Flag.FIRST_COPY_DUE)) {
                         liveLog.replicas().excuse(ranks);
                     }
                 })
@@ -403,7 +369,9 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** True shortly after a change of Redis, while stripes still reconnect; see {@link #FENCES_MS}. */
     private boolean awaitsFences() {
-        return isNewRun && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS) && isCutOff();
+        return state.is(Flag.NEW_RUN)
+                && clock.monotonicNs() - movedNs < TimeUnit.MILLISECONDS.toNanos(FENCES_MS)
+                && isCutOff();
     }
 
     private boolean isCutOff() {
@@ -420,7 +388,7 @@ final class ReservationCopies implements Replicas.Witness {
      * steps, so that it rarely needs a copy.
      */
     long clockLeadMs() {
-        return hasBegun ? clockLeadMs : 0;
+        return hasBegun() ? clockLeadMs : 0;
     }
 
     /**
@@ -435,8 +403,8 @@ final class ReservationCopies implements Replicas.Witness {
     private synchronized Future<Boolean> copyIf(boolean isLacking, boolean isAhead, long written, long highMs) {
         confirmedNumber = written;
         confirmedHighMs = highMs;
-        if (!isLacking && !isAhead && !isNewRun) {
-            waits = false;
+        if (!state.needsCopy(isLacking, isAhead)) {
+            set(Flag.COPY_LATE, false);
             return Future.succeededFuture(false);
         }
         long movesBefore = moves;
@@ -447,13 +415,13 @@ final class ReservationCopies implements Replicas.Witness {
         }
         return copied.transform(ended -> {
             // A shard that was serving before copies began doesn't wait for its first one.
-            if (ended.failed() && isFirstCopyDue) {
+            if (ended.failed() && state.is(Flag.FIRST_COPY_DUE)) {
                 return Future.succeededFuture(false);
             }
             if (ended.failed()) {
                 noteWait(ended.cause().getMessage());
             }
-            waits = ended.failed();
+            set(Flag.COPY_LATE, ended.failed());
             return ended.succeeded()
                     ? Future.succeededFuture(noteCopy(movesBefore))
                     : vertx.timer(RETRY_MS)
@@ -471,7 +439,7 @@ final class ReservationCopies implements Replicas.Witness {
             if (copy.isComplete()) {
                 return copy.mapEmpty();
             }
-            if (isFirstCopyDue || !(isAhead || isNewRun() || liveLog.replicas().isLagging())) {
+            if (!state.awaitsLateCopy(liveLog.replicas().isLagging(), isAhead)) {
                 return Future.failedFuture("no response yet");
             }
             noteWait("no response yet");
@@ -480,23 +448,23 @@ final class ReservationCopies implements Replicas.Witness {
     }
 
     private void noteWait(@Nullable String why) {
-        if (!waits) {
+        if (!state.is(Flag.COPY_LATE)) {
             LOG.warn(
                     "a shard waits for object storage, which must record its ids because a replica lags, Redis has changed, or a clock is ahead: {}",
                     why);
         }
-        waits = true;
+        set(Flag.COPY_LATE, true);
     }
 
     /** True while a reservation waits for a copy that may yet succeed, or may first wait for a slow replica. */
     boolean isCopying() {
-        return (!lastCopy.isComplete() && !isFirstCopyDue) || liveLog.replicas().areUnsteady();
+        return (!lastCopy.isComplete() && !state.is(Flag.FIRST_COPY_DUE))
+                || liveLog.replicas().areUnsteady();
     }
 
     /** Records a stored copy, and returns true. The run stays new if the owner has moved again during the write. */
     private synchronized boolean noteCopy(long movesBefore) {
-        isNewRun = moves != movesBefore;
-        mayReturn = false;
+        state = state.with(Flag.NEW_RUN, moves != movesBefore).with(Flag.MAY_RETURN, false);
         return true;
     }
 
@@ -508,7 +476,7 @@ final class ReservationCopies implements Replicas.Witness {
      */
     private Future<Void> copy(Term ours, long ofNumber, long ofMoves, long highMs) {
         String present = run;
-        boolean isAnyRunFit = mayReturn || isRedisCluster;
+        boolean isAnyRunFit = state.is(Flag.MAY_RETURN) || isRedisCluster;
         Path scratch = data.resolve("reserved-" + ++files + ".part");
         Callable<List<String>> requested = () -> ours.store(
                 store.call(),
@@ -537,11 +505,7 @@ final class ReservationCopies implements Replicas.Witness {
 
     /** True if appends wait for a copy that has failed, or is late. */
     boolean waits() {
-        return waits && (liveLog.replicas().isLagging() || isNewRun());
-    }
-
-    private synchronized boolean isNewRun() {
-        return isNewRun;
+        return state.delaysAppends(liveLog.replicas().isLagging());
     }
 
     // ---- for the replicas
@@ -555,30 +519,18 @@ final class ReservationCopies implements Replicas.Witness {
         }
     }
 
-    /**
-     * True if the reservation must be written again: a replica lags and the last copy is lacking, or the run or
-     * its replicas have changed.
-     */
     private synchronized boolean isOutdated() {
         Replicas replicas = liveLog.replicas();
-        if (replicas.isLagging() && (!isRecorded || waits)) {
-            return true;
-        }
-        // The other changes can wait until all stripes have reconnected.
-        boolean differs = isNewRun
-                || isUnchecked
-                || replicas.seen() != replicasWritten
-                || !replicas.ranks().equals(replicas.excused())
-                || (isUnreplicated && replicas.haveAllButSpares());
-        return differs && !isCutOff();
+        boolean haveChanged =
+                replicas.seen() != replicasWritten || !replicas.ranks().equals(replicas.excused());
+        return state.isOutdated(replicas.isLagging(), haveChanged, replicas.haveAllButSpares(), isCutOff());
     }
 
     /**
-     * True if appends may be acknowledged while replicas are missing; see {@link #isRecorded}. Always true during the
-     * start, which must write to Redis before its first reservation, and acknowledges no events.
+     * Always true during the start, which must write to Redis before its first reservation, and acknowledges no events.
      */
     @Override
     public boolean allowsAppends() {
-        return isRecorded || isFirstCopyDue || serving == null;
+        return state.allowsAppends() || serving == null;
     }
 }
