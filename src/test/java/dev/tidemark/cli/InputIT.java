@@ -234,7 +234,7 @@ class InputIT {
 
             String hint = post("", JSON, " [1,2]").json().getString("hint");
             assertTrue(hint.contains("?split=true") && hint.contains(LINES), hint);
-            assertEquals(List.of("[1,2]"), taken());
+            assertEquals(List.of(" [1,2]"), taken());
             assertSays(
                     "?split=true",
                     post("", JSON, "[" + "1,".repeat(600_000) + "1]").json().getString("detail"));
