@@ -929,6 +929,33 @@
       </build>
     </profile>
     <profile>
+      <!-- For .ci/mutations, which names the classes and their tests. -->
+      <id>mutations</id>
+      <build>
+        <defaultGoal>org.pitest:pitest-maven:mutationCoverage</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <configuration>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <parseSurefireArgLine>false</parseSurefireArgLine>
+              <argLine>${jvm.opens} ${test.compiler} -ea ${test.chronicle} -XX:+UseSerialGC -Xmx1g -Dtidemark.jvm=1</argLine>
+              <outputFormats>HTML,CSV</outputFormats>
+            </configuration>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- For packaging/build: the jar only, without the checks of the code that a build for developers makes. -->
       <id>jar-only</id>
       <properties>

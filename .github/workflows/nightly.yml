@@ -25,7 +25,7 @@ jobs:
       fail-fast: false
       matrix:
         # All parts of .ci/long except speed, which needs an idle machine.
-        part: [integration, shard, mutants, model, seeds, loadtest, newest-jdk, servers, copies, releases, twins, memory,
+        part: [integration, shard, mutants, mutations, coverage, model, seeds, loadtest, newest-jdk, servers, copies, releases, twins, memory,
                crashes, young-crashes, cluster, young-cluster, durable-streams, kubernetes, outside, generated, recipes, packages]
     env:
       SEED: ${{ inputs.seed }}

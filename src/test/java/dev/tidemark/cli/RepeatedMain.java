@@ -111,8 +111,25 @@ public final class RepeatedMain {
         if (!threadsEnd() || holdsFileLock()) {
             System.exit(exit);
         }
+        saveCoverage();
         OUTPUT.write(new byte[] {(byte) END, (byte) exit});
         OUTPUT.flush();
+    }
+
+    /** Under {@code .ci/coverage}, the next run may be killed, and with it all that JaCoCo hasn't saved. */
+    private static void saveCoverage() {
+        try {
+            Object agent = Class.forName("org.jacoco.agent.rt.RT")
+                    .getMethod("getAgent")
+                    .invoke(null);
+            Class.forName("org.jacoco.agent.rt.IAgent")
+                    .getMethod("dump", boolean.class)
+                    .invoke(agent, true);
+        } catch (ClassNotFoundException notMeasured) {
+            // The usual run.
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private static boolean threadsEnd() throws InterruptedException {

@@ -1,15 +1,22 @@
 package dev.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.tidemark.client.wire.NetworkRules;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A large append under a deadline that the user has chosen, in simulated time. */
+/** The tries of a call, their time limits and its outcome, in simulated time. */
 class RetryPolicyTest {
     private static final int BYTES = 300_000;
 
@@ -57,5 +64,101 @@ class RetryPolicyTest {
             }
             return tries[0];
         });
+    }
+
+    private final List<Long> limitsMs = new ArrayList<>();
+
+    private RetryPolicy policy(RetryPolicy.Elastic elastic) {
+        return new RetryPolicy(
+                time, NetworkRules.USUAL, elastic, Duration.ofSeconds(30), Duration.ofSeconds(10), failed -> true);
+    }
+
+    /** A call whose tries fail like this, and then like the last. {@code timeout} takes all its time, and {@code ok} succeeds. */
+    private Function<Duration, String> failing(String tries) {
+        String[] each = tries.split(" ");
+        return within -> {
+            String next = each[Math.min(limitsMs.size(), each.length - 1)];
+            limitsMs.add(within.toMillis());
+            nowNs += next.equals("timeout") ? within.toNanos() : 0;
+            if (next.equals("ok")) {
+                return next;
+            }
+            throw switch (next) {
+                case "timeout" ->
+                    TidemarkException.of(
+                            TidemarkException.CONNECTION_LOST, "late", true, new HttpTimeoutException("late"));
+                case "busy" -> DoubtTest.ofServer(503, ",\"stored\":\"no\",\"retry_after_ms\":5000");
+                case "slow" -> DoubtTest.ofServer(408, "");
+                case "gone" -> DoubtTest.ofServer(410, "");
+                default -> DoubtTest.ofProxy(Integer.parseInt(next));
+            };
+        };
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # tries             | has halves | status | stored  | number of tries
+            gone                | false      | 410    | NO      | 1
+            busy 429 gone       | false      | 410    | NO      | 3
+            502 busy gone       | false      | 410    | UNKNOWN | 3
+            busy timeout gone   | false      | 410    | UNKNOWN | 3
+            busy busy 500       | false      | 500    | UNKNOWN | 3
+            408 gone            | false      | 410    | UNKNOWN | 2
+            busy timeout        | false      | 503    | UNKNOWN | 4
+            timeout             | false      | 0      | UNKNOWN | 3
+            slow gone           | false      | 410    | NO      | 2
+            slow                | true       | 408    | NO      | 1
+            408                 | true       | 408    | UNKNOWN | 2
+            502 slow slow gone  | true       | 410    | UNKNOWN | 4
+            """)
+    void theOutcomeOfAnAppendCoversAllTries(
+            String tries, boolean hasHalves, int status, TidemarkException.Stored stored, int count) {
+        var failure = assertThrows(
+                TidemarkException.class,
+                () -> policy(RetryPolicy.Elastic.NONE).append(BYTES, hasHalves, failing(tries)));
+        assertEquals(List.of(status, stored, count), List.of(failure.status(), failure.stored(), limitsMs.size()));
+    }
+
+    @Test
+    void anotherCallWaitsAsTheServerAsksAndStoresNothing() {
+        assertEquals("ok", policy(RetryPolicy.Elastic.NONE).call(failing("busy ok")));
+        assertEquals(5, TimeUnit.NANOSECONDS.toSeconds(nowNs));
+        limitsMs.clear();
+        assertNull(assertThrows(
+                        TidemarkException.class,
+                        () -> policy(RetryPolicy.Elastic.NONE).call(failing("busy")))
+                .stored());
+        assertEquals(35, TimeUnit.NANOSECONDS.toSeconds(nowNs), 2);
+    }
+
+    @Test
+    void aSingleTryIsNotRepeated() {
+        RetryPolicy policy = policy(RetryPolicy.Elastic.NONE);
+        assertThrows(TidemarkException.class, () -> policy.once().call(failing("502")));
+        assertThrows(
+                TidemarkException.class,
+                () -> policy.once(Duration.ofSeconds(2)).call(failing("502")));
+        assertEquals(List.of(10_000L, 2_000L), limitsMs);
+    }
+
+    @Test
+    void defaultLimitsGiveWayToAnUpload() {
+        assertEquals(Duration.ofSeconds(10), policy(RetryPolicy.Elastic.NONE).firstTry(BYTES));
+        assertEquals(Duration.ofSeconds(11), policy(RetryPolicy.Elastic.TRY).firstTry(10_000));
+        assertThrows(
+                TidemarkException.class,
+                () -> policy(RetryPolicy.Elastic.TRY_AND_DEADLINE).append(BYTES, false, failing("timeout")));
+        assertEquals(List.of(40_000L, 70_000L), limitsMs);
+    }
+
+    @Test
+    void aTimeLimitIsAMillisecondToAYear() {
+        for (Duration limit : List.of(Duration.ofMillis(1), Duration.ofDays(365))) {
+            assertEquals(limit, RetryPolicy.limit(limit));
+        }
+        assertThrows(IllegalArgumentException.class, () -> RetryPolicy.limit(Duration.ofNanos(999_999)));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> RetryPolicy.limit(Duration.ofDays(365).plusNanos(1)));
     }
 }

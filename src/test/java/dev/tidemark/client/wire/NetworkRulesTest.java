@@ -3,6 +3,7 @@ package dev.tidemark.client.wire;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 class NetworkRulesTest {
@@ -39,5 +40,40 @@ class NetworkRulesTest {
     void theTimeForABodyDoublesWithEachTimeout() {
         assertEquals(Duration.ofSeconds(10), Duration.ofNanos(NetworkRules.USUAL.uploadNs(100_000, 0)));
         assertEquals(Duration.ofSeconds(40), Duration.ofNanos(NetworkRules.USUAL.uploadNs(100_000, 2)));
+    }
+
+    /** The statuses for which a rule holds, as ranges. */
+    private static String statuses(IntPredicate rule) {
+        StringBuilder ranges = new StringBuilder();
+        for (int status = 100; status < 600; status++) {
+            if (rule.test(status)) {
+                boolean begins = !rule.test(status - 1);
+                boolean ends = status == 599 || !rule.test(status + 1);
+                ranges.append(begins ? " " + status : ends ? "-" + status : "");
+            }
+        }
+        return ranges.toString().strip();
+    }
+
+    @Test
+    void eachStatusHasItsRules() {
+        assertEquals("408 429 502-504 520-530", statuses(NetworkRules::passes));
+        assertEquals("300-399 404 500-599", statuses(NetworkRules::isOutage));
+        assertEquals("301 308 401 407 409-415 422 429 431", statuses(NetworkRules::isUnstored));
+        assertEquals("408 500-599", statuses(NetworkRules::isOutlasted));
+        assertEquals("408", statuses(status -> NetworkRules.isTooSlow(status, 4_097)));
+        assertEquals("", statuses(status -> NetworkRules.isTooSlow(status, 4_096)));
+    }
+
+    @Test
+    void aFollowerWaitsForTwoHeartbeatsAndFiveSeconds() {
+        assertEquals(35_000, NetworkRules.USUAL.silenceMs(15));
+        assertEquals(Duration.ofSeconds(10), NetworkRules.USUAL.response());
+    }
+
+    @Test
+    void aRefusalShrinksTheNextBatchAtOnce() {
+        size.refused(20_000);
+        assertEquals(10_000, size.bytesMax());
     }
 }
