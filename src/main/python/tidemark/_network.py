@@ -1,4 +1,4 @@
-"""The rules for a bad network. docs/design.md has their table. Nothing here waits."""
+"""The rules for a bad network. docs/limits.md has their table. Nothing here waits."""
 
 from dataclasses import dataclass
 

@@ -1,4 +1,4 @@
-// The rules for a bad network. docs/design.md has their table. Nothing here waits.
+// The rules for a bad network. docs/limits.md has their table. Nothing here waits.
 import { PROBLEM } from './problems.js';
 
 /** In milliseconds. Tests shorten them. */

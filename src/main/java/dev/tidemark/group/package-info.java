@@ -39,6 +39,10 @@
  * <p><b>A scheduled job is a pending event</b>, so it shares the journal, the budget and the audit. Each record of the
  * event repeats its due time, because earlier records may be lost. {@code delay} needs no state, because ids rise with
  * time. {@code postpone} is a verb of its own, because older nodes would ignore a new flag of {@code release}.
+ *
+ * <p>The state of a stream's groups is a hidden stream, the journal. So fold, tier, backup and take-over carry it.
+ * Each alternative is worse: Redis's own groups end at the trim, a hash in Redis is in no backup, and the stream's
+ * record would cost an fsynced file for each acknowledgement.
  */
 @NullMarked
 @CheckReturnValue

@@ -50,6 +50,9 @@
  * <p><b>The registry in Redis lists the streams that are awake</b>, and so does the file of acknowledgements. Only for
  * these streams are missing keys a loss. The registry also lists the queue itself, so that a start notices its loss. A
  * stream keeps its keys in Redis until the queue's index has its newest entry.
+ *
+ * <p><b>A single server's keepers have event loops of their own.</b> Sharing the edges' loops doesn't make appends
+ * faster, and lets heavy reads delay them.
  */
 @NullMarked
 @CheckReturnValue

@@ -15,6 +15,10 @@
  * <p><b>A member that reaches a position promises</b> to assign no id at or below it. It promises only below its id
  * reservation, and a hand-over passes its frontier on, so the promise outlives the owner. The position always comes
  * from a member, because a client could otherwise move the ids.
+ *
+ * <p><b>A member is an ordinary stream</b> with its number in its ids. Fold, tier, fence and take-over don't know
+ * the difference. A shard refuses to serve a member by name as the whole stream, so a node's knowledge of spread
+ * streams is only a hint.
  */
 @NullMarked
 @CheckReturnValue

@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  *   reservation    the limit of assigned ids, and how the server stopped ({@link ReservationFile})
  *   acknowledged   each stripe's newest acknowledged entry ({@link AcknowledgedFile})
  *   deleted        the streams that were deleted ({@link DeletedFile})
+ *   last-run       after a restore: when the old server last ran ({@link RestoredLastRun})
+ *   accepted-loss  after a restore: the operator wants no gap ({@link AcceptedLoss})
+ *   new-data, long-files, needs-shared-queue   markers for two defaults, and for a queue that must not be missing
  *   archive/       the archives of the streams
  *   redis/         the files of a Redis that the server runs itself
  * </pre>

@@ -64,6 +64,12 @@
  * <p><b>A young archive fails with NOT_FOUND from its tombstone on</b>, a moment before its stream counts as deleted.
  * Reads pass that on as 404, folds and audits don't count it as a failure, and a writer waits for the end of the
  * deletion.
+ *
+ * <p><b>A position in the shared queue proves nothing</b>, because two owners give the same numbers to different
+ * entries. So its pruning marker lists the ranges of each epoch from which the owners have continued. Any other
+ * segment is judged by its content, and deleted only if the shard has all its events, records and deletions.
+ * Otherwise it stays, and is rewritten whenever some of its payloads must go. A stream that the shard lacks counts
+ * as lost, unless a tombstone shows its deletion.
  */
 @NullMarked
 @CheckReturnValue

@@ -2,7 +2,7 @@ package dev.tidemark.client.wire;
 
 import java.time.Duration;
 
-/** The rules for a bad network, for the client and the commands. docs/design.md has their table. Thread-safe. */
+/** The rules for a bad network, for the client and the commands. docs/limits.md has their table. Thread-safe. */
 public final class NetworkRules {
     public static final NetworkRules USUAL = new NetworkRules(1);
 

@@ -1,4 +1,9 @@
-/** The live log in Redis. */
+/**
+ * The live log in Redis.
+ *
+ * <p><b>The Redis client connects and parses, but {@code CommandPipeline} writes the commands.</b> The client's own
+ * {@code send} allocates 2 KB for a small {@code XADD}, and flushes each command.
+ */
 @NullMarked
 @CheckReturnValue
 package dev.tidemark.livelog.redis;

@@ -20,7 +20,46 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
 
-/** The costs of a fleet of slow devices by its age. Each system and age has a data directory, on which servers start in turns. */
+/**
+ * The costs of a fleet of slow devices by its age. Each system and age has a data directory, on which servers start
+ * in turns.
+ *
+ * <p>{@code --aged} measures {@code --devices} streams with 24 events a day at the two ages of {@code --days}:
+ * <i>young</i> and <i>aged</i>. The <i>dense</i> fleet has the aged one's events in a tenth of the days. Each system
+ * and fleet has its own data directory. Servers have default settings, and {@code --streams} quiet streams without
+ * events: 1,000 of them turn on the shared queue. {@code --old} needs a build with that queue. The run needs Linux,
+ * and about 1 GB of disk.
+ *
+ * <ul>
+ *   <li><b>history</b>: Each device imports 24 events a request, with ids up to last midnight, and waits for their
+ *       fold.
+ *   <li><b>disk</b>: Allocated blocks by {@code du}, after a clean stop. The devices' folders are divided by all
+ *       events, although the newest lie in the shared queue. {@code reported} is the sum of the devices' {@code
+ *       archive_bytes}, which includes those newest events.
+ *   <li><b>a turn</b>: The server starts after a clean stop. Each device gets a tail of 10 events, and then an
+ *       append with {@code ack=archived}. Each step lasts until the server and its Redis use less than a tenth of a
+ *       core. The heap is then measured after a full GC. The control is the aged fleet again.
+ *   <li><b>tier</b>: A tenth of the devices, with a folder as the tier and {@code young_bytes: 64KiB}. {@code
+ *       archive_max_age} is one day above the greater age, so nothing expires. Only the devices' objects count,
+ *       without replaced segments.
+ *   <li><b>NATS</b>: One stream with a subject for each device, and default settings. Its whole store counts as
+ *       folders. Its tail is the subject's last message.
+ * </ul>
+ *
+ * <p>In the last round, each device must have exactly its events; for NATS, their number. The method has these
+ * limits:
+ *
+ * <ul>
+ *   <li><b>Real devices fold each event by itself.</b> So they fill their share of the queue sooner, move to their
+ *       folders more often, and may take more bytes for an event. They also have producers, and an hour of events in
+ *       Redis.
+ *   <li><b>A year passes in a minute.</b> Work that goes by the clock, such as the queue's compaction, runs less
+ *       often than in a real year. Moves come some days late, so the number of daily files varies between runs. NATS
+ *       gives all events today's time.
+ *   <li><b>Files are in the page cache, and each JVM is new.</b> The JVM and the quiet streams take seconds of a
+ *       start at any age. More {@code --devices} show the share of the age better.
+ * </ul>
+ */
 final class AgedRun {
     /** Filling isn't timed, and waits for fsyncs much of the time. */
     private static final int FILLED_AT_ONCE = 3;

@@ -17,7 +17,30 @@ import java.util.function.LongFunction;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** An open loop of single appends on one thread, and a second thread that measures it in periods. Runs once. */
+/**
+ * An open loop of single appends on one thread, and a second thread that measures it in periods. Runs once.
+ *
+ * <p>{@code --fleet} has three parts, and each has its own report. Appends are single quakes, sent to the streams in
+ * turn by an open loop with 256 connections. CPU time leaves out the JIT compilers. Responses with 429 or 503 count
+ * as refusals. The metrics are scraped every 5 s.
+ *
+ * <ul>
+ *   <li><b>{@code rate}</b>: Each turn has a new server with default settings, and 10 streams or a fifth of {@code
+ *       --streams}. The streams exist before the load. They get 2,000 appends a second for {@code --jit} and then
+ *       {@code --seconds} seconds. Control: 10 streams again.
+ *   <li><b>{@code endure}</b>: Each of {@code --streams} has a producer, which appends every {@code --period}
+ *       seconds and repeats a refused event. The server has 3 GiB of heap, 2 GiB of Redis, {@code live_max_age: 5m}
+ *       and {@code --young-bytes}. After {@code --sustained} seconds it gets {@code kill -9}. Then every stream must
+ *       have exactly its acknowledged events.
+ *   <li><b>{@code idle}</b>: A fifth of {@code --streams} get folders under {@code young_bytes: none}. After a
+ *       restart with {@code auto}, each gets a group that takes and acknowledges an event. The heap is measured
+ *       after a full GC, once the streams are idle and the heap has stopped shrinking. Control: a server with 1,000
+ *       such streams, whose heap is subtracted.
+ * </ul>
+ *
+ * <p>The heap in the rows of {@code endure} is the lowest that a collection left in that minute, so it includes some
+ * garbage. Compactions are counted by the changes of the shared queue's {@code pruned} file.
+ */
 final class FleetLoad {
     /** A scrape visits every active stream, so one a second would be a load of its own. */
     private static final int SCRAPE_SECONDS = 5;

@@ -11,7 +11,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The rates of groups with {@code order_key}, beside ordered and plain ones. Each turn has a new group on the same backlog. */
+/**
+ * The rates of groups with {@code order_key}, beside ordered and plain ones. Each turn has a new group on the same
+ * backlog.
+ *
+ * <p>{@code --keys} makes a new group for each turn, on a backlog of numbered flights. Eight workers take one event
+ * at a time and sleep for 10 ms, with {@code @.origin} as the key. Then four consumers take 100 at a time without a
+ * pause, with the number as the key, so that all keys differ. The control is the plain group again.
+ */
 final class KeyRates {
     private static final String STREAM = "backlog";
     private static final int BACKLOG = 500_000;

@@ -11,7 +11,15 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The cost of scheduled jobs: for the due jobs beside them, for a load, and when they come from the disk in another order than their ids. */
+/**
+ * The cost of scheduled jobs: for the due jobs beside them, for a load, and when they come from the disk in another
+ * order than their ids.
+ *
+ * <p>{@code --later} lets four consumers take due jobs, 100 at a time, with and without 90,000 scheduled ones in
+ * their group. The backlog has {@code --events}, at most 500,000. After a restart, it times each group's first view
+ * once; the first row also pays for the cold JVM. After another restart with a later clock, the scheduled jobs are
+ * taken for ten times {@code --seconds}. Their due times are shuffled, and their files are in the page cache.
+ */
 final class LaterRun {
     private static final int SCHEDULED = 90_000;
     private static final int BACKLOG_MAX = 500_000;

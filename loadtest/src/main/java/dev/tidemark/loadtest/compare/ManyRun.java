@@ -4,7 +4,29 @@ import dev.tidemark.loadtest.system.Tidemark;
 import java.io.IOException;
 import java.util.Map;
 
-/** Measures very many small streams: how fast they are made, and what an idle one costs. */
+/**
+ * Measures very many small streams: how fast they are made, and what an idle one costs.
+ *
+ * <p>{@code --many} and {@code --passing} run servers with {@code archive.young_bytes: 64KiB} and a heap of 1 GiB.
+ *
+ * <ul>
+ *   <li><b>new streams</b>: Each request creates a stream with one event; NATS needs two requests for that. A turn
+ *       ends with its last response, and the next begins once Tidemark has folded all. The folders are those of
+ *       {@code --old}, if that is given. Control: the shared queue again.
+ *   <li><b>idle streams</b>: One server gets streams of 20 events until it has 1,000, a tenth of {@code --streams},
+ *       and all. Disk is {@code du} of the archive. Heap is the growth of live objects from the first row on, after
+ *       a restart. The time to ready is the median of three starts after {@code kill -9}, with a start of Redis.
+ *       Control: the rows without streams and with 1,000.
+ *   <li><b>{@code --finished}</b>: Streams of 3 events and a finish come through {@code POST /v1/events}. The server
+ *       is killed, and gets a mock of S3 as its tier. Ten deletions are measured, each after the upload of the last.
+ *       A restart with {@code erase_within: 4s} brings one compaction, whose bytes include those of that start. A
+ *       day is computed: 1,000 such deletions, and as many compactions as the manual gives. Written bytes are the
+ *       server's {@code write_bytes} in {@code /proc}. At last a server starts from the tier, which is the costly
+ *       part of a take-over.
+ *   <li><b>streams that come and go</b>: Each subscriber must get all events and the finish. Control: the first
+ *       sample.
+ * </ul>
+ */
 final class ManyRun {
     static final String PREFIX = "run-";
 

@@ -7,7 +7,21 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The Durable Streams protocol: Tidemark beside the protocol's server for Node, and beside its own route. */
+/**
+ * The Durable Streams protocol: Tidemark beside the protocol's server for Node, and beside its own route.
+ *
+ * <p>{@code --protocol} sends the same requests to {@code /v1/stream/…} of Tidemark and of the protocol's server for
+ * Node, which keeps its streams in files. Both fsync before they acknowledge. The control is Tidemark again.
+ *
+ * <ul>
+ *   <li><b>single appends</b>: a closed loop with 50 connections; also to Tidemark's own route, and with three times
+ *       the rounds.
+ *   <li><b>catch-up reads</b>: one reader reads 20,000 events from the start until {@code Stream-Up-To-Date}, again
+ *       and again.
+ *   <li><b>1,000 SSE readers</b>: one writer appends batches of 10, at most 100 events ahead of the slowest reader.
+ *       Each reader must get each event once.
+ * </ul>
+ */
 final class ProtocolRun {
     private static final String FACE = "Tidemark";
 

@@ -13,7 +13,32 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself. */
+/**
+ * Quiet streams and small machines: first tails, first appends, memory and overload. Each row is measured by itself.
+ *
+ * <p>{@code --quiet} has a report for each of its {@code --rows}. {@code --old} adds an older build.
+ *
+ * <ul>
+ *   <li><b>{@code idle}, {@code live}</b>: One tail for each of 3,000 idle streams, or of 20,000 that are still in
+ *       Redis. The first pass follows a start, and {@code --rounds} more follow when memory is empty again. The data
+ *       is written once, to {@code loadtest/target/quiet}. Beside: a busy stream, Redis.
+ *   <li><b>{@code open}</b>: One request with a producer to 500 streams after a clean restart. Beside: the request
+ *       that created them, Redis, and a control.
+ *   <li><b>{@code kill}</b>: CPU time until ready, and of requests with a producer to 1,000 stored streams, after a
+ *       kill. The server has the prepared classes of {@code bin/tidemark}.
+ *   <li><b>{@code memory}</b>: 64 writers send batches of 100 to 1,000 streams. Then the archives must have as many
+ *       events as were acknowledged. Beside: Redis, Kafka.
+ *   <li><b>{@code small}, {@code overload}</b>: The same with a heap of 512 MiB, and with 256 MiB and a Redis of 128
+ *       MiB.
+ *   <li><b>{@code tails}</b>: The newest event of 10,000 idle streams from {@code /v1/tails}. Then all are followed,
+ *       and must stay idle. Beside: single tails, Redis's pipelined {@code XREVRANGE}.
+ *   <li><b>{@code follows}</b>: Tails, live events and histories of 1,000 active streams on one connection, and the
+ *       memory for one that reads nothing. Beside: a request or a socket for each.
+ *   <li><b>{@code launcher}</b>: Memory and latency of 20,000 streams at 2,000 events/s, with the launcher's flags.
+ *   <li><b>{@code fleet}</b>: The {@code rate} of {@code --fleet}, without the launcher's flags. Beside: ten
+ *       streams.
+ * </ul>
+ */
 record QuietRun(CompareOptions options) {
     static final List<String> ROWS = List.of(
             "idle", "live", "open", "kill", "memory", "small", "overload", "fleet", "launcher", "tails", "follows");

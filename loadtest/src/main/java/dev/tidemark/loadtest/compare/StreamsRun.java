@@ -12,7 +12,38 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Measures many busy streams: appends by number of streams and batch size, one request for many streams, and groups beside writes. */
+/**
+ * Measures many busy streams: appends by number of streams and batch size, one request for many streams, and groups
+ * beside writes.
+ *
+ * <p>Each turn of {@code --streams} has a new server with default settings, reached over TCP. Tidemark's streams
+ * exist before the load, which runs for {@code --jit} and then {@code --sustained} seconds. Redis is the first
+ * {@code redis-server} on the {@code PATH}, alone and under Tidemark. Alone, it has no memory limit. The run needs
+ * Linux.
+ *
+ * <ul>
+ *   <li><b>{@code table}</b>: 64 connections send batches to the streams in turn. Redis gets a batch as a pipeline
+ *       of {@code XADD}. NATS has one stream, with a subject for each of ours. Kafka has one topic, with a key for
+ *       each stream and no compression. It is shown with the best of {@code --partitions}, and with 64 producers or
+ *       a shared one, whichever is faster. Control: {@code --old} again.
+ *   <li><b>{@code many}</b>: One connection sends {@code POST /v1/events} with an event for each of 1,000 streams.
+ *       Redis gets these as one pipeline. Control: 64 connections of single appends again.
+ *   <li><b>{@code groups}</b>: 100 streams have three groups each, with one consumer a group. Writers wait while the
+ *       groups are 10,000 events behind. Control: Redis again.
+ *   <li><b>{@code backlog}</b>: Four streams hold {@code --events}. Each has a group of four consumers, which catch
+ *       up while 10,000 events/s are appended. Control: Redis again.
+ * </ul>
+ *
+ * <ul>
+ *   <li><b>A rate of appends counts only while the fold lag doesn't grow.</b> {@code tidemark_fold_lag_seconds} is
+ *       sampled each second. Its peak in the last third of a turn may be at most 2 s above that in the first third.
+ *       The load must also last three times as long as the highest lag; if it doesn't, raise {@code --sustained}.
+ *   <li><b>Refused appends</b> (503) aren't counted, and the load goes on.
+ *   <li><b>CPU time and memory</b> are those of all the system's processes, without clients. Memory is the peak.
+ *   <li><b>{@code groups} and {@code backlog}</b> follow shapes of the OpenMessaging benchmark. Redis and Tidemark's
+ *       port get the same commands, and consumers take 100 events at a time.
+ * </ul>
+ */
 final class StreamsRun {
     static final List<String> SHAPES = List.of("table", "many", "groups", "backlog");
 
