@@ -243,11 +243,15 @@ final class BusyClients implements AutoCloseable {
         byte[] body = String.join(
                         "\n", envelopes.stream().map(JsonObject::encode).toList())
                 .getBytes(UTF_8);
+        HttpRequest.Builder request = api.request(slot.path() + "/events?ids=true")
+                .header("Content-Type", "application/vnd.tidemark.events+ndjson")
+                .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+        if (!envelopes.get(0).containsKey("id")) {
+            // An append that gets 503 may be stored. An import's ids make its retry safe.
+            request.header("Idempotency-Key", "" + numbers.incrementAndGet());
+        }
         Api.Answer answer = expect(
-                slot.kind == Kind.EXPIRING ? List.of(201, 404) : List.of(200, 201),
-                () -> api.send(api.request(slot.path() + "/events?ids=true")
-                        .header("Content-Type", "application/vnd.tidemark.events+ndjson")
-                        .POST(HttpRequest.BodyPublishers.ofByteArray(body))));
+                slot.kind == Kind.EXPIRING ? List.of(200, 201, 404) : List.of(200, 201), () -> api.send(request));
         JsonArray ids = answer.json().getJsonArray("ids", new JsonArray());
         for (int i = 0; i < ids.size(); i++) {
             long number = envelopes.get(i).getJsonObject("data").getLong("n");
